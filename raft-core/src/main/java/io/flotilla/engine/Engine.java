@@ -86,9 +86,9 @@ public final class Engine {
     /** A host that comes with another store than before: why, since when, and whether the log says so. */
     private record Refused(String words, long sinceNs, boolean told) {}
 
-    /** This store has joined groups, or is about to. */
     private final TermChanges terms;
 
+    /** This store has joined groups, or is about to. */
     private volatile boolean joins;
 
     private volatile @Nullable String failure;

@@ -72,7 +72,7 @@ final class Leaders {
 
     /** The turn of a replica is over: if it leads and some member does not know the commit index, that is told in time. */
     void onActed(Replica replica) {
-        if (replica.raft().commitLagging() && replica.listAsLagging(true)) {
+        if (replica.raft().wantsCommitDue() && replica.listAsLagging(true)) {
             lagging.add(replica);
         }
     }
@@ -87,7 +87,7 @@ final class Leaders {
         for (int i = 0; i < count; i++) {
             Replica leader = lagging.get(i);
             leader.listAsLagging(false);
-            if (leader.raft().commitLagging()) {
+            if (leader.raft().wantsCommitDue()) {
                 groups.input(leader, new LocalInput.CommitDue());
             }
         }

@@ -178,13 +178,14 @@ public final class RaftNode {
                 : 0;
     }
 
-    /**
-     * True if some member does not know the leader's commit index and nothing is under way that will tell it, or a read waits for some members where others
-     * could be asked: wants {@link LocalInput.CommitDue}.
-     */
+    /** True if some member does not know the leader's commit index and nothing is under way that will tell it. */
     public boolean commitLagging() {
-        return raft.role() instanceof Leader leader
-                && (leader.replication().isCommitLagging() || leader.canAskOthers());
+        return raft.role() instanceof Leader leader && leader.replication().isCommitLagging();
+    }
+
+    /** True if {@link LocalInput.CommitDue} has work: the commit index lags, or a read waits for some members where others could be asked. */
+    public boolean wantsCommitDue() {
+        return commitLagging() || (raft.role() instanceof Leader leader && leader.canAskOthers());
     }
 
     /** True for a leader with nothing to say but that it is there: it may speak less often. */

@@ -250,7 +250,7 @@ public final class ProtocolCluster {
                 }
             }
             for (ProtocolNode node : nodes.values()) {
-                if (node.raft().commitLagging()) {
+                if (node.raft().wantsCommitDue()) {
                     node.step(new LocalInput.CommitDue());
                 }
             }

@@ -11,7 +11,10 @@ import io.flotilla.raft.RoleKind;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A leader serves a read when a quorum has answered a round of heartbeats that began after the read was asked for (thesis §6.4); older answers say nothing. */
+/**
+ * A leader serves a read when a quorum was in its term after the read came (thesis §6.4). A member says so by answering a round of heartbeats that began after
+ * the read was asked for, or by asking for that very read in that term; older answers say nothing.
+ */
 final class ReadChecks implements Checks {
     private final Majorities majorities;
     private final Map<Long, View> views = new HashMap<>();
@@ -46,7 +49,7 @@ final class ReadChecks implements Checks {
             View view = view(node);
             view.newest = Math.max(view.newest, heartbeat.readSequence());
         } else if (message instanceof ReadIndexResponse response && response.index() > 0) {
-            confirmed(node, response.to() + "/" + response.requestId());
+            confirmed(node, response.to(), response.requestId());
         }
     }
 
@@ -55,16 +58,18 @@ final class ReadChecks implements Checks {
         String read = node.id() + "/" + ready.readId();
         // A follower's read is served by its leader's answer, maybe in the round in which it comes to lead itself.
         if (node.raft().role() == RoleKind.LEADER && view(node).asked.containsKey(read)) {
-            confirmed(node, read);
+            confirmed(node, node.id(), ready.readId());
         }
     }
 
-    private void confirmed(ProtocolNode node, String read) {
+    private void confirmed(ProtocolNode node, long asker, long readId) {
+        String read = asker + "/" + readId;
         View view = view(node);
         Long before = view.asked.get(read);
         Checks.expect(
                 before != null
-                        && majorities.agree(id -> id == node.id() || view.answered.getOrDefault(id, 0L) > before),
+                        && majorities.agree(
+                                id -> id == node.id() || id == asker || view.answered.getOrDefault(id, 0L) > before),
                 node,
                 "serves a read that no quorum confirmed, asked after round " + before,
                 read + ", answered " + view.answered);

@@ -6,9 +6,14 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.sim.Stage;
+import io.flotilla.testkit.CounterMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
@@ -58,16 +63,24 @@ class BadNetworkTest {
     /** Deadlines of callers are on real time, questions to the leader on protocol time, which stands still while the process does. */
     @Test
     void readsAreServedAfterAPauseAsBefore() {
-        SimGroups sim = SimGroups.ready(76, 1);
+        // Among five voters each question takes a round, and so is counted.
+        Map<Long, String> five = Map.of(1L, "h1", 2L, "h2", 3L, "h3", 4L, "h4", 5L, "h5");
+        SimGroups sim = new SimGroups(new Stage(5, 76, EngineConfig.DEFAULT.withApplyWithStep(true)), 1);
+        for (long replica = 1; replica <= 5; replica++) {
+            sim.cluster
+                    .start("h" + replica)
+                    .startReplica(GroupConfig.founding(1, replica, five), CounterMachine.factory());
+        }
+        sim.awaitReady();
         sim.cluster.setDelays(20);
         sim.cluster.runFor(1_000);
         sim.cluster.sleep(20_000);
         sim.cluster.runFor(1_000);
         long before = readRounds(sim);
-        for (long replica = 1; replica <= 3; replica++) {
+        for (long replica = 1; replica <= 5; replica++) {
             sim.await(sim.host(replica).read(1, "count", SimGroups.TIMEOUT));
         }
-        assertThat(readRounds(sim) - before).as("each is asked once").isEqualTo(3);
+        assertThat(readRounds(sim) - before).as("each is asked once").isEqualTo(5);
     }
 
     private static long readRounds(SimGroups sim) {

@@ -74,7 +74,7 @@ class ReadVotersTest {
         pass(4 * MS);
         leader.step(new LocalInput.CommitDue());
         assertThat(asked(leader)).isEmpty();
-        assertThat(leader.raft().commitLagging()).isTrue();
+        assertThat(leader.raft().wantsCommitDue()).isTrue();
 
         pass(MS);
         leader.step(new LocalInput.CommitDue());

@@ -316,6 +316,10 @@ public final class SimHost {
         return machines;
     }
 
+    public Operator operator() {
+        return operator;
+    }
+
     /** Starts its process, with all its replicas; nothing if it runs. */
     public void start() {
         if (node != null || closing || opening) {

@@ -32,6 +32,8 @@ public final class Operator {
     /** Groups that are recorded as quarantined, and that nobody has resumed. */
     private final Set<Long> recorded = new TreeSet<>();
 
+    private boolean resumesInPlace = true;
+
     public Operator(World world, SimHost host) {
         this.world = world;
         this.host = host;
@@ -52,6 +54,11 @@ public final class Operator {
             var ready = node.ready(info.groupId(), Duration.ofNanos(timeoutNs));
             host.mustEnd(ready, world.overdueNs(timeoutNs), "a wait for group " + info.groupId());
         }
+    }
+
+    /** From now on a replica whose machine threw stays out until its process ends. */
+    void neverResumeInPlace() {
+        resumesInPlace = false;
     }
 
     public void onWipe() {
@@ -143,7 +150,7 @@ public final class Operator {
                             !again,
                             Invariant.LOUD_DAMAGE,
                             host + " starts group " + group + " from what failed in memory");
-                    if (world.numbers().chance(50)) {
+                    if (resumesInPlace && world.numbers().chance(50)) {
                         resumeInPlace(node, group);
                     }
                 }

@@ -80,11 +80,10 @@ class OperatorTest {
 
     @Test
     void aReplicaThatTakesPartAndWasNotResumedIsNoticed() {
+        host.operator().neverResumeInPlace();
         failMachine();
         world.runFor(RESTART_NS / 2);
-        assertThat(host.runs(GROUP))
-                .as("by chance of this seed, left alone until the process ends")
-                .isFalse();
+        assertThat(host.runs(GROUP)).as("left alone until the process ends").isFalse();
         var unused = node().resume(GROUP); // behind the operator's back
         assertNoticed(Invariant.LOUD_DAMAGE, "nobody has resumed a replica that takes part");
     }
