@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class InboundHandler extends ConnectionHandler {
     private final InboundConnections connections;
     private final InetAddress remote;
+    private final DelayedAcks acks = new DelayedAcks();
     private @Nullable String fromHostId;
     /** The host says now and then that it lives. */
     private boolean saysSo;
@@ -86,6 +87,7 @@ final class InboundHandler extends ConnectionHandler {
 
     @Override
     void onDataFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
+        acks.onFrame(channel());
         if (HostCodec.isLiveness(buffer, offset, length)) {
             saysSo = true;
         } else if (fromHostId != null) {
