@@ -43,6 +43,10 @@ public final class KvStore implements AutoCloseable {
     /** How long an update waits before it looks again whether a full disk has space. */
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** LMDB takes keys from outside the heap, and such memory comes back only with a collection: lookups must not take more each time. */
+    private static final ThreadLocal<MutableDirectBuffer> LOOKUP_KEY =
+            ThreadLocal.withInitial(() -> KvEnvironment.buffer(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES));
+
     private final KvEnvironment environment;
     private final Map<Long, GroupRecord> groups = new ConcurrentHashMap<>();
 
@@ -170,6 +174,9 @@ public final class KvStore implements AutoCloseable {
 
     /** What is stored under a key. Any thread. @throws IllegalStateException when the store is closed */
     KvValue get(long groupId, byte[] key) throws KvStoreException {
+        if (key.length > KvCommand.MAX_KEY_BYTES) {
+            return KvValue.ABSENT; // no command can have stored it
+        }
         while (true) {
             GroupRecord before = record(groupId);
             KvValue value = get(new DataKey(groupId, before.generation(), key));
@@ -191,8 +198,8 @@ public final class KvStore implements AutoCloseable {
         closing.readLock().lock();
         try {
             requireOpen();
-            MutableDirectBuffer encoded = KvEnvironment.buffer(DataKey.KEY_OFFSET + key.key().length);
-            key.encode(encoded);
+            MutableDirectBuffer room = LOOKUP_KEY.get();
+            UnsafeBuffer encoded = new UnsafeBuffer(room, 0, key.encode(room));
             try (Txn<DirectBuffer> txn = environment.read()) {
                 return environment.get(txn, encoded);
             }

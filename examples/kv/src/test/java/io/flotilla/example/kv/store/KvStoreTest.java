@@ -65,6 +65,20 @@ class KvStoreTest {
     }
 
     @Test
+    void aLookupOnDiskKeepsNothingOfALongerKeyBeforeIt() throws Exception {
+        String longest = "a".repeat(KvCommand.MAX_KEY_BYTES);
+        try (KvStore store = open(directory)) {
+            put(store, 1, 1, longest, "long");
+            put(store, 1, 2, "a", "short");
+            store.flush();
+
+            assertThat(get(store, 1, longest).value()).isEqualTo("long".getBytes(UTF_8));
+            assertThat(get(store, 1, "a").value()).isEqualTo("short".getBytes(UTF_8));
+            assertThat(get(store, 1, longest + "a")).isEqualTo(KvValue.ABSENT);
+        }
+    }
+
+    @Test
     void groupsDoNotSeeEachOthersKeys() throws Exception {
         try (KvStore store = open(directory)) {
             put(store, 0, 1, "a", "zero");
