@@ -99,7 +99,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
 
     private static final class Writing extends NewFile {
         /** Flushed so often: a large file that is flushed at once keeps the log's flushes waiting, and with them every group of the host. */
-        private static final int FLUSH_BYTES = 4 << 20;
+        private static final int FLUSH_BYTES = 1 << 20;
 
         private final Path unfinished;
         private final Path finished;
