@@ -29,6 +29,13 @@ final class NodeRecord {
 
     /** What was recorded, by the names of the settings; empty if nothing was. @throws IOException if it cannot be read */
     static Map<String, String> read(Path dataDir) throws IOException {
+        Properties properties = load(dataDir);
+        Map<String, String> settings = new TreeMap<>();
+        properties.stringPropertyNames().forEach(name -> settings.put(name, properties.getProperty(name)));
+        return settings;
+    }
+
+    private static Properties load(Path dataDir) throws IOException {
         Path file = dataDir.resolve(FILE);
         Properties properties = new Properties();
         if (Files.exists(file)) {
@@ -38,13 +45,11 @@ final class NodeRecord {
                 throw new IOException(file + " is damaged: " + e.getMessage(), e);
             }
         }
-        Map<String, String> settings = new TreeMap<>();
-        properties.stringPropertyNames().forEach(name -> settings.put(name, properties.getProperty(name)));
-        return settings;
+        return properties;
     }
 
     /**
-     * Replaces the record, durably.
+     * Replaces the record, durably. One that says the same stays: a node has to start on a full disk too.
      *
      * @param join whom to ask at the next start; null once the host was taken in
      */
@@ -76,20 +81,22 @@ final class NodeRecord {
         if (join != null) {
             settings.setProperty("join", join.toString());
         }
-        StringWriter text = new StringWriter();
-        settings.store(text, "How this node was started last; later starts need --data.dir alone, and tls.*.");
-        replace(config.dataDir(), text.toString());
+        if (!settings.equals(load(config.dataDir()))) {
+            replace(config.dataDir(), settings);
+        }
+        try (FileChannel directory = FileChannel.open(config.dataDir(), StandardOpenOption.READ)) {
+            directory.force(true); // also what a killed process has renamed
+        }
     }
 
-    private static void replace(Path dataDir, String text) throws IOException {
+    private static void replace(Path dataDir, Properties settings) throws IOException {
+        StringWriter text = new StringWriter();
+        settings.store(text, "How this node was started last; later starts need --data.dir alone, and tls.*.");
         Path fresh = dataDir.resolve(FILE + ".new");
-        Files.writeString(fresh, text);
+        Files.writeString(fresh, text.toString());
         try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
             channel.force(true);
         }
         Files.move(fresh, dataDir.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel directory = FileChannel.open(dataDir, StandardOpenOption.READ)) {
-            directory.force(true);
-        }
     }
 }

@@ -202,6 +202,18 @@ class KvConfigReaderTest {
     }
 
     @Test
+    void recordIsWrittenOnlyWhenItChanges() throws Exception {
+        String data = "--data.dir=" + directory;
+        NodeRecord.write(KvConfigReader.read(with(data)), null);
+        Path inTheWay = Files.createDirectory(directory.resolve("node.properties.new")); // as a full disk would be
+        NodeRecord.write(KvConfigReader.read(List.of(data)), null);
+        Files.delete(inTheWay);
+
+        NodeRecord.write(KvConfigReader.read(List.of(data, "--threads=7")), null);
+        assertThat(NodeRecord.read(directory)).containsEntry("threads", "7");
+    }
+
+    @Test
     void nodeThatIsOnRecordSaysItselfWhereItIsNow() throws Exception {
         String data = "--data.dir=" + directory;
         NodeRecord.write(KvConfigReader.read(with(data, "--host.listen=127.0.0.1:7102")), null);
