@@ -19,11 +19,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * What a release wrote is read by the code of today, and its requests are answered. When a test fails, a format or a route changed: read the old one as well, for as
@@ -36,13 +35,10 @@ class ReleasedDataTest {
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test
     Path directory;
 
-    @BeforeEach
-    void unpack() throws Exception {
-        ReleasedNodes.unpack(directory);
-    }
-
-    @Test
-    void everyNodeHasEveryKeyAndGoesOnFromThere() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"6ee8358", "a3cde04"})
+    void everyNodeHasEveryKeyAndGoesOnFromThere(String release) throws Exception {
+        ReleasedNodes.unpack(release, directory);
         Map<Integer, @Nullable String> expected = new TreeMap<>();
         for (int key = 0; key < ReleasedNodes.KEYS; key++) {
             expected.put(key, ReleasedNodes.value(key));
@@ -64,8 +60,10 @@ class ReleasedDataTest {
         }
     }
 
-    @Test
-    void requestsAreAnsweredAsTheyWere() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"6ee8358", "a3cde04"})
+    void requestsAreAnsweredAsTheyWere(String release) throws Exception {
+        ReleasedNodes.unpack(release, directory);
         try (ReleasedNodes nodes = new ReleasedNodes(directory)) {
             String key = "/raft/key?key=" + ReleasedNodes.key(1);
 
@@ -102,8 +100,16 @@ class ReleasedDataTest {
 
     /** How many commands the release had not compacted away yet differs from node to node. */
     @ParameterizedTest
-    @CsvSource({"n1, 75", "n2, 314", "n3, 115"})
-    void everyBlockOfEveryLogIsSound(String node, int expected) throws Exception {
+    @CsvSource({
+        "6ee8358, n1, 75",
+        "6ee8358, n2, 314",
+        "6ee8358, n3, 115",
+        "a3cde04, n1, 561",
+        "a3cde04, n2, 271",
+        "a3cde04, n3, 550"
+    })
+    void everyBlockOfEveryLogIsSound(String release, String node, int expected) throws Exception {
+        ReleasedNodes.unpack(release, directory);
         int commands = 0;
         try (LogDb store = LmdbLogDb.factory().open(directory.resolve(node).resolve("raft/log"))) {
             assertThat(store.records()).isNotEmpty();

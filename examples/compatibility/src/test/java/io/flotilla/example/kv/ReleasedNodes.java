@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import io.flotilla.compatibility.ReleasedArchive;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -13,7 +13,6 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -21,21 +20,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three nodes of today on the data that those of commit 6ee8358 left: 300 keys, each written twice, every seventh deleted; nodes 1 and 2 were stopped in
+ * Three nodes of today on the data that those of a release left: 300 keys, each written twice, every seventh deleted; nodes 1 and 2 were stopped in
  * order, node 3 was killed.
  */
 final class ReleasedNodes implements AutoCloseable {
     static final int KEYS = 300;
     static final int NODES = 3;
-
-    private static final String ARCHIVE = "/released/kv-nodes-6ee8358.zip";
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final List<KvNode> nodes = new ArrayList<>();
@@ -69,15 +63,8 @@ final class ReleasedNodes implements AutoCloseable {
     }
 
     /** Copies the released data: a directory {@code n1}, {@code n2}, {@code n3} for each node. */
-    static void unpack(Path directory) throws IOException {
-        InputStream archive = Objects.requireNonNull(ReleasedNodes.class.getResourceAsStream(ARCHIVE), ARCHIVE);
-        try (ZipInputStream in = new ZipInputStream(archive)) {
-            for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
-                Path file = directory.resolve(entry.getName());
-                Files.createDirectories(Objects.requireNonNull(file.getParent()));
-                Files.copy(in, file);
-            }
-        }
+    static void unpack(String release, Path directory) throws IOException {
+        ReleasedArchive.unpack("kv-nodes-" + release, directory);
     }
 
     /** The key of a number, ready for a URL. */
