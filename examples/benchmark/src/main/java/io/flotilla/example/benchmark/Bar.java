@@ -19,7 +19,8 @@ record Bar(Metric metric, boolean atLeast, double value, boolean relative) {
     static Bar parse(String text) {
         Matcher matcher = FORM.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("a bar looks like ops>=6x or cpu<=0.6, not \"" + text + "\"");
+            throw new IllegalArgumentException(
+                    "invalid target \"" + text + "\"; expected a form such as ops>=6x or cpu<=0.6");
         }
         return new Bar(
                 Metric.ofLabel(matcher.group(1)),

@@ -73,7 +73,7 @@ final class DurableCountingMachine implements OnDiskStateMachine<DurableCounting
     @Override
     public Object lookup(Object query) {
         if (closed) {
-            throw new IllegalStateException("the machine is closed");
+            throw new IllegalStateException("the state machine is closed");
         }
         return counting.lookup(query);
     }

@@ -40,14 +40,14 @@ record Options(
               --groups=48         groups, each with three replicas
               --payload=16        bytes of a proposal
               --window=256        requests outstanding per group
-              --warmup=20         seconds of load before the measurement (idle: of rest)
+              --warmup=20         seconds of load before the measurement (idle: without load)
               --seconds=10        seconds of measurement
               --step-workers=1    protocol threads per host
               --apply-workers=1   state machine threads per host
-              --apply-with-step=true   the machine, which never blocks, on the protocol's thread
-              --event-loop=true   the protocol on the transport's event loop
-              --machine=disk      disk: the machine keeps its count on disk, and logs are compacted behind it; memory: logs only grow
-              --dir=DIR           where the stores are, on the disk to be measured; removed before and after
+              --apply-with-step=true   run the state machine on the protocol thread
+              --event-loop=true   run the protocol on the transport's event loop
+              --machine=disk      disk: on-disk state machine with log compaction; memory: no compaction
+              --dir=DIR           data directory on the disk to measure; deleted before and after the run
               --jfr=FILE          flight recording of the measured interval
             """;
 
@@ -58,7 +58,7 @@ record Options(
      */
     static Options parse(List<String> arguments) {
         if (arguments.isEmpty() || arguments.get(0).startsWith("--")) {
-            throw new IllegalArgumentException("say which workload: write, read or idle");
+            throw new IllegalArgumentException("missing workload; specify write, read or idle");
         }
         Workload workload = Workload.ofLabel(arguments.get(0));
         Flags flags = new Flags(arguments.subList(1, arguments.size()));

@@ -56,7 +56,7 @@ public final class ResultTable {
         int end = page.indexOf(END);
         if (begin < 0 || end < begin) {
             throw new IllegalArgumentException(
-                    "no place for the table: expected \"" + BEGIN + "\" and \"" + END + "\"");
+                    "table markers not found: expected \"" + BEGIN + "\" and \"" + END + "\"");
         }
         return page.substring(0, begin) + BEGIN + "\n" + table + page.substring(end);
     }

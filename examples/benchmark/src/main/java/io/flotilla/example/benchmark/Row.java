@@ -24,7 +24,7 @@ record Row(String id, String title, List<Bar> bars) {
             }
             String[] cells = line.split("\\|", -1);
             if (cells.length != COLUMNS) {
-                throw new IllegalArgumentException("a row has " + COLUMNS + " cells: " + line);
+                throw new IllegalArgumentException("a row must have " + COLUMNS + " cells: " + line);
             }
             List<Bar> bars = new ArrayList<>();
             for (String bar : cells[BARS].strip().split(" +", -1)) {

@@ -25,15 +25,15 @@ record SaveOptions(
         int seconds,
         Path directory) {
     static final String USAGE = """
-            usage: benchmark.sh save [--name=value ...]; lists stand between commas
-              --layouts=keyed,batch,journal   a value for every entry under (group, index); a value for every batch, the best that
-                                        LMDB can do; the log store as it ships. All take turns, a quarter of a second each
+            usage: benchmark.sh save [--name=value ...]; lists are comma-separated
+              --layouts=keyed,batch,journal   keyed: one LMDB value per entry; batch: one per batch (the best case
+                                        for LMDB); journal: the real log store. They alternate every 250 ms
               --groups=1,48,1000        groups that are active
               --payload=16,1024         bytes of an entry
               --batch=16,128,1024       entries of a batch, all groups together
               --keep=200                batches that stay in the store; 0 keeps everything
-              --warmup=1 --seconds=2    of each case
-              --dir=DIR                 where the stores are, on the disk to be measured; removed before and after
+              --warmup=1 --seconds=2    seconds of warm-up and measurement per case
+              --dir=DIR                 data directory on the disk to measure; deleted before and after the run
             """;
 
     /** @throws IllegalArgumentException in words for the user */
@@ -42,7 +42,7 @@ record SaveOptions(
         List<String> layouts =
                 List.of(flags.text("layouts", "keyed,batch,journal").split(",", -1));
         if (!List.of("keyed", "batch", "journal").containsAll(layouts)) {
-            throw new IllegalArgumentException("--layouts must be of keyed, batch, journal, not " + layouts);
+            throw new IllegalArgumentException("--layouts accepts keyed, batch and journal, not " + layouts);
         }
         SaveOptions options = new SaveOptions(
                 layouts,

@@ -8,13 +8,13 @@ import java.util.List;
  *
  * @param stateMb MiB of state that a new member is sent
  * @param others groups that are written to meanwhile
- * @param groups small groups that snapshot again and again, and as many that never do
- * @param snapshotAfter commands after which a small group snapshots; each replica somewhere between half of them and all
+ * @param groups small groups that snapshot repeatedly; as many others never do
+ * @param snapshotAfter snapshot interval in commands; each replica uses 50 to 100 % of it
  * @param payloadBytes of every command
  * @param window requests outstanding per group
  * @param warmupSeconds of load on each kind of group before anything is measured
  * @param seconds of each measurement
- * @param turns how often small groups that snapshot and those that do not are measured, one after the other
+ * @param turns number of alternating measurements with and without snapshots
  * @param directory where the hosts keep their stores; removed before and after the run
  */
 record SnapshotOptions(
@@ -32,14 +32,14 @@ record SnapshotOptions(
             usage: benchmark.sh snapshots [--name=value ...]
               --state=1024           MiB of state that a new member is sent
               --others=48            groups that are written to meanwhile
-              --groups=1000          small groups that snapshot again and again, and as many that never do
-              --snapshot-after=100   commands after which a small group snapshots; each replica somewhere between half of them and all
+              --groups=1000          small groups that snapshot repeatedly; as many others never do
+              --snapshot-after=100   snapshot interval in commands; each replica uses 50 to 100 % of it
               --payload=16           bytes of a command
               --window=1             requests outstanding per group
               --warmup=20            seconds of load on each kind of group before anything is measured
               --seconds=10           seconds of each measurement
-              --turns=3              how often small groups that snapshot and those that do not are measured, one after the other
-              --dir=DIR              where the stores are, on the disk to be measured; removed before and after
+              --turns=3              number of alternating measurements with and without snapshots
+              --dir=DIR              data directory on the disk to measure; deleted before and after the run
             """;
 
     /** @throws IllegalArgumentException in words for the user */

@@ -1,7 +1,6 @@
 /**
- * Measures three replicas of many groups inside one JVM, each host with its own directory, log store and TCP sockets. {@link
- * io.flotilla.example.benchmark.Benchmark} runs one workload and prints one JSON line, {@link io.flotilla.example.benchmark.ResultTable}
- * makes the table of {@code SPEED.md} out of many, {@code jmh} holds the small ones.
+ * Benchmarks three hosts in one JVM, each with its own directory, log store and TCP sockets. {@code Benchmark} runs one
+ * workload and prints a JSON line; {@code ResultTable} builds the table in {@code SPEED.md} from those lines.
  */
 @NullMarked
 package io.flotilla.example.benchmark;

@@ -63,7 +63,7 @@ final class ResultTableTest {
         String page = "before\n" + ResultTable.BEGIN + "\nold\n" + ResultTable.END + "\nafter\n";
         assertThat(ResultTable.replaceIn(page, "new\n"))
                 .isEqualTo("before\n" + ResultTable.BEGIN + "\nnew\n" + ResultTable.END + "\nafter\n");
-        assertThatThrownBy(() -> ResultTable.replaceIn("nothing", "new\n")).hasMessageContaining("no place");
+        assertThatThrownBy(() -> ResultTable.replaceIn("nothing", "new\n")).hasMessageContaining("markers not found");
     }
 
     @Test

@@ -59,7 +59,7 @@ public final class Chaos {
             Path base = Files.createDirectories(options.directory().toAbsolutePath());
             chaos = new Chaos(options, Files.createTempDirectory(base, "run-"), console);
         } catch (IOException e) {
-            return cannotBegin(console, "cannot begin: " + e);
+            return cannotBegin(console, "cannot start: " + e);
         }
         Runtime.getRuntime().addShutdownHook(new Thread(chaos::interrupted, "clean-up")); // Ctrl-C
         return chaos.run() ? 0 : EXIT_WRONG;
@@ -86,7 +86,7 @@ public final class Chaos {
             verdict.wrong("the run was interrupted");
         } catch (RuntimeException | Error e) {
             e.printStackTrace(); // a mistake of the apparatus, or its own disk or memory
-            verdict.wrong("the run itself failed: " + e);
+            verdict.wrong("the test harness failed: " + e);
         }
         conclude(verdict);
         return verdict.isGood();
@@ -111,8 +111,8 @@ public final class Chaos {
         boolean good = verdict.isGood();
         deployment.close(!good);
         if (!good) {
-            console.say("SOMETHING IS WRONG: " + verdict.words());
-            console.say("What the nodes and the clients left is kept in " + directory);
+            console.say("FAILED: " + verdict.words());
+            console.say("Node data, logs and the client history are kept in " + directory);
         }
         console.end(verdict.lastLine(good ? null : directory));
     }
@@ -121,17 +121,17 @@ public final class Chaos {
         console.say(
                 "Starting " + options.nodes() + " nodes, a proxy on each link between them; seed " + options.seed());
         deployment.start();
-        console.say("Every group has a leader. " + options.seconds() + " s of faults, under load:");
+        console.say("Every group has a leader. Injecting faults under load for " + options.seconds() + " s:");
         try (Recorder recorder = new Recorder(history)) {
             Workload workload = new Workload(deployment, recorder, options.seed());
             Nemesis nemesis = new Nemesis(deployment, options.seed(), console::say);
             workload.start();
             try {
                 nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds()));
-                console.say("All is healed. Reading everything on every node.");
+                console.say("All faults are healed. Reading every key on every node.");
             } catch (Fault.Violation | IOException e) {
                 verdict.wrong(e);
-                console.say("The faults end here: " + verdict.words() + ". Reading everything on every node.");
+                console.say("Fault injection stopped early: " + verdict.words() + ". Reading every key on every node.");
             }
             workload.stop();
             int lost = workload.lost();
@@ -155,10 +155,9 @@ public final class Chaos {
         verdict.figure("longest_unavailable_ms", recorder.longestUnavailableMs());
         verdict.figure("lost", (long) lost);
         console.say(recorder.count(EventType.OK) + " operations succeeded, " + recorder.count(EventType.FAIL)
-                + " were refused, of "
-                + recorder.count(EventType.INFO)
-                + " the outcome is unknown. Longest time without a success on some key: "
-                + recorder.longestUnavailableMs() + " ms.");
+                + " were rejected, " + recorder.count(EventType.INFO)
+                + " have an unknown outcome. Longest unavailability of a key: " + recorder.longestUnavailableMs()
+                + " ms.");
         console.say(
                 "Faults: " + nemesis.counts() + (nemesis.refused().isEmpty() ? "" : "; SKIPPED: " + nemesis.refused()));
         console.say(lost + " of " + workload.acknowledgedOnce()

@@ -19,10 +19,10 @@ record ChaosOptions(
     static final String USAGE = """
         usage: examples/chaos.sh [--seconds=N] [--seed=N] [--nodes=N] [--history=FILE]
 
-          --seconds=N      how long faults happen                                   default: 120
-          --seed=N         what fixes the faults and the requests                     default: 1
-          --nodes=N        3 or 5                                                     default: 3
-          --history=FILE   where the history is kept      default: kept if something is wrong
+          --seconds=N      duration of fault injection    default: 120
+          --seed=N         seed for faults and requests   default: 1
+          --nodes=N        cluster size, 3 or 5           default: 3
+          --history=FILE   file for the client history    default: kept only on failure
         """;
 
     private static final int MOST_SECONDS = 86_400;
@@ -48,7 +48,7 @@ record ChaosOptions(
             case "--history" -> new ChaosOptions(seconds, seed, nodes, path(name, value), sabotage, directory);
             case "--sabotage" -> new ChaosOptions(seconds, seed, nodes, history, true, directory);
             case "--directory" -> new ChaosOptions(seconds, seed, nodes, history, sabotage, path(name, value));
-            default -> throw new IllegalArgumentException("\"" + name + "\" is not known\n" + USAGE);
+            default -> throw new IllegalArgumentException("unknown option \"" + name + "\"\n" + USAGE);
         };
     }
 

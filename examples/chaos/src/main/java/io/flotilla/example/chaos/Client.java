@@ -71,7 +71,7 @@ final class Client implements AutoCloseable {
             case READ -> node.get(key);
             case WRITE -> node.put(key, String.valueOf(value).getBytes(UTF_8));
             case DELETE -> node.delete(key);
-            case CAS, APPEND -> throw new IllegalArgumentException("the store has no " + function.word());
+            case CAS, APPEND -> throw new IllegalArgumentException("unsupported operation: " + function.word());
         };
     }
 }

@@ -74,7 +74,7 @@ public final class SmallDisk implements AutoCloseable {
             Files.move(copy, directory, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             System.err.println(
-                    "see whether " + directory + " is still mounted; what was on it could not be moved: " + e);
+                    "check whether " + directory + " is still mounted; its contents could not be moved: " + e);
         }
     }
 
@@ -95,7 +95,7 @@ public final class SmallDisk implements AutoCloseable {
                     new String(process.getInputStream().readAllBytes(), java.nio.charset.Charset.defaultCharset());
             if (!process.waitFor(COMMAND_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                return String.join(" ", command) + " does not end";
+                return String.join(" ", command) + " timed out";
             }
             return process.exitValue() == 0 ? "" : output.strip() + " (exit code " + process.exitValue() + ")";
         } catch (IOException e) {

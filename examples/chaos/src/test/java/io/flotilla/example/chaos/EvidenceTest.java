@@ -29,7 +29,7 @@ class EvidenceTest {
         assertThat(last.get("wrong").getAsString()).contains(inTheWay.toString());
         assertThat(last.get("kept").getAsString()).isEqualTo(directory.toString());
         assertThat(last.get("seed").getAsLong()).isEqualTo(7);
-        assertThat(said.toString(UTF_8)).contains("is kept in " + directory);
+        assertThat(said.toString(UTF_8)).contains("are kept in " + directory);
         assertThat(inTheWay).exists();
     }
 
@@ -39,7 +39,7 @@ class EvidenceTest {
         assertThat(Chaos.run(options(file.resolve("runs")), console)).isEqualTo(2);
         JsonObject last = lastLine();
         assertThat(last.get("good").getAsBoolean()).isFalse();
-        assertThat(last.get("wrong").getAsString()).startsWith("cannot begin").contains(file.toString());
+        assertThat(last.get("wrong").getAsString()).startsWith("cannot start").contains(file.toString());
     }
 
     @Test

@@ -7,11 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Why a request to {@link KvService} failed, as every front end tells it.
+ * A failed {@link KvService} request, as reported by both HTTP and Thrift.
  *
- * @param cause what was thrown, without what futures wrap it in
- * @param outcome what the request may have done
- * @param message why, in words
+ * @param cause the exception, unwrapped from CompletionException
+ * @param outcome whether the request took effect
+ * @param message explanation for the client
  */
 public record Failure(Throwable cause, Outcome outcome, String message) {
     private static final Logger LOG = LoggerFactory.getLogger(Failure.class);
@@ -31,12 +31,12 @@ public record Failure(Throwable cause, Outcome outcome, String message) {
                 thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
         if (cause instanceof FlotillaException known) {
             String message = known instanceof FlotillaException.UnknownGroup
-                    ? "this node is no member of the key's group, or not yet; ask another"
+                    ? "this node is not a member of the key's group; send the request to another node"
                     : known.getMessage();
             Outcome outcome = write ? known.outcome() : Outcome.NOT_APPLIED;
             return new Failure(known, outcome, message == null ? known.toString() : message);
         }
-        LOG.error("a request failed in an unforeseen way", cause);
-        return new Failure(cause, write ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, "unforeseen failure: " + cause);
+        LOG.error("a request failed unexpectedly", cause);
+        return new Failure(cause, write ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, "unexpected failure: " + cause);
     }
 }

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This host's replicas of all groups: how each starts, and what happens when its group removes it. Then the replica and its data go, and the host
- * waits as one that was never a member: it takes part in nothing until a group makes it a member again.
+ * Starts this host's replica of each group. When a group removes the replica, deletes its data and waits to be added
+ * again.
  */
 final class GroupReplicas implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GroupReplicas.class);
@@ -180,17 +180,19 @@ final class GroupReplicas implements AutoCloseable {
                 }
             }
         } catch (KvStoreException | FlotillaException e) {
-            LOG.warn("looking after the replicas: {}", e.getMessage());
+            LOG.warn("cannot clean up removed replicas, will retry: {}", e.getMessage());
         }
     }
 
     private void leave(GroupInfo group) {
         if (removed.isEmpty()) {
-            LOG.warn("group {} has removed this host; what it holds of such groups is deleted", group.groupId());
+            LOG.warn(
+                    "this host was removed from group {}; deleting the local data of removed replicas",
+                    group.groupId());
         }
         removed.add(group.groupId());
         if (removed.size() == config.groups()) {
-            LOG.warn("this host is removed from all {} groups: it can be stopped", config.groups());
+            LOG.warn("this host was removed from all {} groups and can be stopped", config.groups());
         }
         var unused = host.stopReplica(group.groupId()).thenRun(() -> stopped.add(group.groupId()));
     }

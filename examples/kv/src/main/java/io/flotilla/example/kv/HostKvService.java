@@ -25,7 +25,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The service of a node, on its {@link NodeHost}: any key can be asked of any node, for proposals are forwarded to the leader's host. */
+/**
+ * Implements {@link KvService} on a {@link NodeHost}. Any node serves any key: proposals are forwarded to the leader.
+ */
 final class HostKvService implements KvService, AutoCloseable {
     /** How long a request may take in all, as in the model. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -97,7 +99,7 @@ final class HostKvService implements KvService, AutoCloseable {
             return CompletableFuture.failedFuture(
                     readers.isShutdown()
                             ? new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the node is stopping")
-                            : new FlotillaException.Busy(READ_QUEUE + " reads wait already; try again"));
+                            : new FlotillaException.Busy(READ_QUEUE + " reads are already queued; try again"));
         }
     }
 
@@ -170,6 +172,6 @@ final class HostKvService implements KvService, AutoCloseable {
     }
 
     private static KvValue value(@Nullable Object answer) {
-        return (KvValue) Objects.requireNonNull(answer, "the state machine answers every query");
+        return (KvValue) Objects.requireNonNull(answer, "the state machine returned null");
     }
 }

@@ -5,7 +5,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 
 /**
- * Where something listens.
+ * A network address.
  *
  * @param host a name, or a literal address without brackets
  * @param port within 1..65535
@@ -27,7 +27,7 @@ public record HostPort(String host, int port) {
         int port = sound ? Integer.parseInt(digits) : 0;
         if (port < 1 || port > MAX_PORT) {
             throw new IllegalArgumentException(
-                    "an address is host:port or [v6]:port with a port within 1..65535, not \"" + text + "\"");
+                    "invalid address \"" + text + "\"; expected host:port or [v6]:port with a port within 1..65535");
         }
         return new HostPort(host, port);
     }

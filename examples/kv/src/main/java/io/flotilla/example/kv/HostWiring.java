@@ -11,7 +11,7 @@ import io.flotilla.transport.NettyTransportConfig;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Puts engine, log store and network together as a node's settings say: the only place that knows all three. */
+/** Builds the engine, log store and transport configuration from a node's settings. */
 final class HostWiring {
     private HostWiring() {}
 

@@ -2,7 +2,7 @@ package io.flotilla.example.kv;
 
 import java.io.IOException;
 
-/** The member that {@code --join} names does not take this host in; the message says why. */
+/** This node cannot join through the member given in {@code --join}. */
 final class JoinException extends IOException {
     private static final long serialVersionUID = 1;
 

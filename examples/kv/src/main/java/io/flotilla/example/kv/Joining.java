@@ -12,8 +12,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * How a host comes into a deployment that is there already: it asks a member what there is to join ({@link #introduce}), and, once it listens, to be
- * made a member of every group. It asks until the member says that the change has begun, and never again: a host that is removed later stays out.
+ * Joins an existing cluster: fetches its settings from a member ({@link #introduce}), then asks to be added to every
+ * group. The request is retried until it is accepted and is not recorded after that, so a removed node stays removed
+ * when it restarts.
  */
 final class Joining implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
@@ -33,7 +34,7 @@ final class Joining implements AutoCloseable {
         this.asked = asked;
         this.store = store;
         this.member = new MemberClient(asked);
-        this.words = "asks " + asked + " to join";
+        this.words = "waiting for " + asked + " to accept the join request";
         this.rounds = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, "kv-join");
             thread.setDaemon(true);
@@ -51,22 +52,23 @@ final class Joining implements AutoCloseable {
         if (!config.deployment().equals(KvConfig.ANY_DEPLOYMENT)
                 && !config.deployment().equals(found.deployment())) {
             throw new JoinException("the deployment at " + asked + " is \"" + found.deployment()
-                    + "\", this host is to join \"" + config.deployment() + "\"");
+                    + "\", but --deployment is \"" + config.deployment() + "\"; correct or omit it");
         }
         if (config.groups() != KvConfig.ANY_GROUPS && config.groups() != found.groups()) {
             throw new JoinException("the deployment at " + asked + " has " + found.groups()
-                    + " groups, the setting groups says " + config.groups() + "; it can be left out");
+                    + " groups, but --groups is " + config.groups() + "; correct or omit it");
         }
         TreeMap<String, HostPort> hosts = new TreeMap<>();
         String own = config.address().toString();
         for (Deployment.Host host : found.hosts()) {
             boolean same = host.id().equals(config.hostId());
             if (same && host.connected() && !host.address().equals(own)) {
-                throw new JoinException("host " + host.id() + " is a member already and answers at " + host.address()
+                throw new JoinException("host " + host.id() + " is already a member and is running at " + host.address()
                         + "; give this host another host.id");
             }
             if (!same && host.address().equals(own)) {
-                throw new JoinException("host.address " + own + " is that of " + host.id() + ", which is a member");
+                throw new JoinException(
+                        "host.address " + own + " is already used by member " + host.id() + "; choose another address");
             }
             hosts.put(host.id(), parse(host, asked));
         }
@@ -78,7 +80,8 @@ final class Joining implements AutoCloseable {
         try {
             return HostPort.parse(host.address());
         } catch (IllegalArgumentException e) {
-            throw new JoinException("the node at " + asked + " does not know where " + host.id() + " is; ask another");
+            throw new JoinException("the node at " + asked + " does not know the address of " + host.id()
+                    + "; join through another member");
         }
     }
 
@@ -102,14 +105,14 @@ final class Joining implements AutoCloseable {
             HttpResponse<String> answer = member.join(config.hostId(), config.address(), store);
             if (answer.statusCode() == 200 || answer.statusCode() == 202) {
                 NodeRecord.write(config, null);
-                LOG.info("the groups of deployment {} take this host in", config.deployment());
+                LOG.info("deployment {} accepted the join request", config.deployment());
                 words = "";
                 rounds.shutdown();
                 return;
             }
             tell(
                     answer.statusCode() == 503,
-                    "the node at " + asked + " does not let this host join yet: " + answer.body());
+                    "the node at " + asked + " has not accepted the join request yet, retrying: " + answer.body());
         } catch (IOException e) {
             tell(false, String.valueOf(e.getMessage()));
         }

@@ -4,7 +4,7 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** JSON (RFC 8259) as this application writes it: on one line, and what is null is written too. */
+/** Writes single-line JSON (RFC 8259), including null values. */
 public final class Json {
     private static final Gson GSON =
             new GsonBuilder().serializeNulls().disableHtmlEscaping().create();

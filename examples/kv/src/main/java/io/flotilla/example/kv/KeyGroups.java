@@ -2,7 +2,7 @@ package io.flotilla.example.kv;
 
 import java.util.zip.CRC32;
 
-/** Which group holds a key: CRC32 (IEEE) of its bytes, modulo the number of groups; groups are numbered from 0. */
+/** Maps a key to its group: CRC32 (IEEE) of the key, modulo the number of groups. */
 public final class KeyGroups {
     private KeyGroups() {}
 

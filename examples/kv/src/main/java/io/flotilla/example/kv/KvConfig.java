@@ -8,21 +8,20 @@ import org.jspecify.annotations.Nullable;
  * The settings of a node, checked together by {@link KvConfigReader}.
  *
  * @param hostId name of this host, one of {@code members}
- * @param address where the others are told to reach the node; a wildcard tells them nothing: then their own {@code members} say it
- * @param listen where the node listens for them
- * @param deployment name of the deployment, the same on every node
- * @param members every host and where the others reach it; for founders the same on every node: a group's replicas are numbered from 1
- *     in the order of the names
- * @param isFounder the members found the deployment, and this host is one of them; otherwise its groups take it in
- * @param join where a member serves HTTP that is asked to take this host in; null if nobody is to be asked
- * @param groups how many groups the keys are spread over, the same on every node and fixed at the first start
- * @param dataDir where the node keeps everything
- * @param httpPort where it serves HTTP, on the interface of {@code listen}; 0 for any free port
- * @param httpMaxBodyBytes longest body of a request
- * @param thriftPort where it serves Thrift, on the same interface; 0 for any free port, {@link #NO_PORT} for not at all
- * @param threads that serve HTTP, as many that serve Thrift, as many that apply commands, and as many that read
+ * @param address Raft address advertised to peers; with a wildcard, peers use their own {@code members} setting
+ * @param listen Raft listen address
+ * @param deployment cluster name, the same on every node
+ * @param members Raft address of each host; identical on all initial members, whose replica ids follow the name order
+ * @param isFounder true for an initial member, false for a host that joins
+ * @param join HTTP address of the member to join through; null if no join request is needed
+ * @param groups number of Raft groups, fixed at bootstrap
+ * @param dataDir data directory
+ * @param httpPort HTTP port on the interface of {@code listen}; 0 for any free port
+ * @param httpMaxBodyBytes maximum size of a request body
+ * @param thriftPort Thrift port on the same interface; 0 for any free port, {@link #NO_PORT} to disable
+ * @param threads size of each thread pool: HTTP, Thrift, apply and read
  * @param tls PEM files for mutual TLS between nodes, and with Thrift clients; null for plaintext
- * @param insecure plaintext beyond loopback is wanted
+ * @param insecure allows plaintext on non-loopback addresses
  */
 record KvConfig(
         String hostId,

@@ -2,7 +2,7 @@ package io.flotilla.example.kv;
 
 import java.util.List;
 
-/** The settings cannot be used; every reason is listed. */
+/** Invalid settings. Lists every problem found. */
 final class KvConfigException extends Exception {
     private final List<String> problems;
 

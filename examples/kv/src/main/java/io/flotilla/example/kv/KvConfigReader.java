@@ -14,33 +14,31 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a {@link KvConfig} from arguments and checks it as a whole: all problems are found at once, not one a start. */
+/** Parses and validates a {@link KvConfig}, reporting all problems at once. */
 final class KvConfigReader {
     /** What a node can be told, for people. */
     static final String USAGE = """
         usage: examples/kv/bin/flotilla-kv [FILE.properties] [--name=value ...]     (flags override the file)
-               examples/kv/bin/flotilla-kv repair --help      when a majority of the nodes is lost for good
+               examples/kv/bin/flotilla-kv repair --help      (recover from permanent loss of quorum)
 
-        The first start needs host.id, data.dir, and members (a new deployment) or join with host.address (one that
-        is there). All of it is recorded: later starts need data.dir alone, and the tls settings.
+        The first start needs host.id, data.dir, and either members (to bootstrap a new cluster) or join and
+        host.address (to join an existing one). Settings are recorded: later starts need only data.dir and tls.*.
 
-          data.dir       where the node keeps everything                                          required
-          host.id        name of this host
-          members        every founding host: n1=10.0.0.1:7001,n2=10.0.0.2:7001,n3=10.0.0.3:7001
-          join           HTTP address of any member, such as 10.0.0.1:7002: makes this host a member too, and
-                         replaces what it was if its disk was lost
-          host.address   where the others reach it                             default: its entry in members
-          host.listen    where it listens for them, if elsewhere: 0.0.0.0:7001 or [::]:7001 for all interfaces
-                                                                                  default: host.address
-          deployment     name of the deployment, the same everywhere        default: flotilla-kv, or as joined
-          groups         how many groups keys are spread over, fixed at the first start  default: 3, or as joined
-          http.port      where it serves HTTP, 0 for any free port        default: port it listens on + 1
-          http.max.body.bytes   longest body of a request                                     default: 3149824
-          thrift.port    where it serves Thrift too, 0 for any free port                    default: not at all
-          threads        that serve HTTP; as many for Thrift, to apply, and to read                default: 2
-          tls.ca, tls.cert, tls.key    PEM files for mutual TLS between nodes, and with Thrift
-                         clients; all or none                                                   default: none
-          insecure       true for plaintext between addresses that are not loopback             default: false
+          data.dir       data directory (required)
+          host.id        unique name of this node
+          members        Raft addresses of the initial members: n1=10.0.0.1:7001,n2=10.0.0.2:7001,n3=10.0.0.3:7001
+          join           HTTP address of any member, such as 10.0.0.1:7002; adds this node to that cluster, or
+                         replaces its replicas after a disk loss. Waits up to 60 s for the member to come up
+          host.address   Raft address advertised to peers (default: this node's entry in members)
+          host.listen    Raft listen address; 0.0.0.0:7001 or [::]:7001 for all interfaces (default: host.address)
+          deployment     cluster name, the same on every node (default: flotilla-kv, or that of the joined cluster)
+          groups         number of Raft groups, fixed at bootstrap (default: 3, or that of the joined cluster)
+          http.port      HTTP port, 0 for any free port (default: Raft listen port + 1)
+          http.max.body.bytes   maximum size of a request body (default: 3149824)
+          thrift.port    Thrift port, 0 for any free port (default: disabled)
+          threads        size of each thread pool: HTTP, Thrift, apply and read (default: 2)
+          tls.ca, tls.cert, tls.key    PEM files for mutual TLS with peers and Thrift clients; all three or none
+          insecure       true allows plaintext on non-loopback addresses (default: false)
         """;
 
     private static final Set<String> KNOWN = new LinkedHashSet<>(List.of(
@@ -93,7 +91,7 @@ final class KvConfigReader {
             isRecorded = !recorded.isEmpty();
             joins = recorded.isEmpty() || recorded.containsKey("join"); // one that was taken in never asks again
         } catch (IOException e) {
-            problems.add("data.dir holds a record that cannot be read: " + e.getMessage());
+            problems.add("cannot read the settings recorded in data.dir: " + e.getMessage());
         }
     }
 
@@ -120,7 +118,7 @@ final class KvConfigReader {
             problems.add("http.port " + httpPort + " is also the port of " + listening);
         }
         if (httpPort > MAX_PORT) {
-            problems.add("http.port is missing, and there is none after that of " + listening);
+            problems.add("http.port is required: its default would exceed 65535 with " + listening);
         }
         int thriftPort = settings.number("thrift.port", 0, MAX_PORT, KvConfig.NO_PORT);
         if (thriftPort > 0 && (thriftPort == httpPort || (listen != null && thriftPort == listen.port()))) {
@@ -160,7 +158,8 @@ final class KvConfigReader {
     private @Nullable HostPort join() {
         String text = settings.get("join");
         if (text != null && settings.get("members") != null) {
-            problems.add("members and join are both given: members found a deployment, join enters one that is there");
+            problems.add("members and join are both given; use members to bootstrap a new cluster, or join to "
+                    + "enter an existing one");
         }
         return text == null ? null : address("join", text);
     }
@@ -172,7 +171,8 @@ final class KvConfigReader {
             return others;
         }
         if (settings.get("members") == null && settings.get("join") == null) {
-            problems.add("members is missing; a host that enters a deployment that is there has join instead");
+            problems.add(
+                    "members is missing; set it to bootstrap a new cluster, or set join to enter an existing " + "one");
         }
         return settings.get("members") == null ? "" : settings.require("members");
     }
@@ -185,7 +185,8 @@ final class KvConfigReader {
         String text = settings.require("host.address");
         HostPort address = text.isEmpty() ? null : address("host.address", text);
         if (address != null && address.isWildcard()) {
-            problems.add("host.address " + address + " is no address at which the others can reach a host that joins");
+            problems.add("host.address " + address
+                    + " is a wildcard; a joining host needs an address that its peers can connect to");
         }
         if (address != null) {
             members.put(hostId, address);
@@ -199,7 +200,7 @@ final class KvConfigReader {
         for (String member : text.isEmpty() ? new String[0] : text.split(",", -1)) {
             int equals = member.indexOf('=');
             if (equals < 0) {
-                problems.add("members holds \"" + member.strip() + "\"; each member is name=host:port");
+                problems.add("members has the invalid entry \"" + member.strip() + "\"; each member is name=host:port");
                 continue;
             }
             String id = name("a name in members", member.substring(0, equals).strip());
@@ -213,7 +214,8 @@ final class KvConfigReader {
                     problems.add("members gives the address " + at + " to both " + other + " and " + id);
                 }
                 if (at.isWildcard()) {
-                    problems.add("members gives " + id + " the address " + at + ", at which nobody can reach it");
+                    problems.add("members gives " + id + " the wildcard address " + at
+                            + "; use an address that its peers can connect to");
                 }
             }
         }
@@ -248,7 +250,7 @@ final class KvConfigReader {
             return null;
         }
         if (given.size() < names.size()) {
-            problems.add("of " + names + " only " + given + " is given; TLS needs all three");
+            problems.add("TLS needs all of " + names + ", but only " + given + " is given");
         }
         Path ca = file("tls.ca");
         Path certificate = file("tls.cert");
@@ -266,8 +268,8 @@ final class KvConfigReader {
         boolean beyond = (listen != null && !listen.isLoopback())
                 || members.values().stream().anyMatch(m -> !m.isLoopback());
         if (beyond && !tls && !tlsNamed && !insecure) {
-            problems.add("members are reached beyond loopback in plaintext; give tls.ca, tls.cert and tls.key, or say"
-                    + " insecure=true");
+            problems.add("non-loopback addresses require TLS; set tls.ca, tls.cert and tls.key, or allow plaintext"
+                    + " with insecure=true");
         }
     }
 
@@ -275,7 +277,7 @@ final class KvConfigReader {
         String value = settings.get(name);
         Path path = value == null ? null : path(name, value);
         if (path != null && !Files.isReadable(path)) {
-            problems.add(name + " " + path + " is no file that can be read");
+            problems.add(name + " " + path + " is not a readable file");
             return null;
         }
         return path;
@@ -288,7 +290,7 @@ final class KvConfigReader {
         try {
             return Path.of(value);
         } catch (InvalidPathException e) {
-            problems.add(name + " is no path: " + e.getMessage());
+            problems.add(name + " is not a valid path: " + e.getMessage());
             return null;
         }
     }

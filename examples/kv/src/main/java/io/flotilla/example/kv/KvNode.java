@@ -159,7 +159,7 @@ public final class KvNode implements AutoCloseable {
                 try {
                     each.close();
                 } catch (Exception e) {
-                    LOG.error("{} did not close: {}", each.getClass().getSimpleName(), e.toString());
+                    LOG.error("failed to close {}: {}", each.getClass().getSimpleName(), e.toString());
                 }
             }
         }

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the front ends serve. Thread safe; nothing here blocks. Futures complete exactly once, at the latest at the service's own
- * deadline, with a value or a {@link io.flotilla.FlotillaException}; what is chained to them must not block.
+ * The operations behind the HTTP and Thrift servers. Thread safe and non-blocking. Each future completes by the
+ * service's deadline, with a value or a {@link io.flotilla.FlotillaException}; callbacks must not block.
  */
 public interface KvService {
     /**

@@ -14,7 +14,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 
-/** The HTTP API of a member, as a host uses it that wants to join. Blocks, bounded in time. */
+/** Blocking client for a member's HTTP API, used to join. Every call has a timeout. */
 final class MemberClient {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -32,13 +32,13 @@ final class MemberClient {
     Deployment deployment() throws JoinException {
         HttpResponse<String> answer = send("GET", "/raft/members");
         if (answer.statusCode() == 503) {
-            throw new JoinException("the node at " + member + " cannot speak for its deployment: " + answer.body());
+            throw new JoinException("the node at " + member + " cannot list the cluster's members: " + answer.body());
         }
         try {
             return Deployment.read(answer.body());
         } catch (IllegalArgumentException e) {
-            throw new JoinException("what answers HTTP at " + member + " is no member of a deployment (status "
-                    + answer.statusCode() + ", " + e.getMessage() + "); join needs the HTTP address of a node");
+            throw new JoinException("the HTTP server at " + member + " is not a flotilla-kv node (status "
+                    + answer.statusCode() + ", " + e.getMessage() + "); --join needs the HTTP address of a member");
         }
     }
 
@@ -72,13 +72,12 @@ final class MemberClient {
                     .build();
             return http.send(request, HttpResponse.BodyHandlers.ofString(UTF_8));
         } catch (IOException | IllegalArgumentException e) {
-            String why = e instanceof ConnectException ? "it cannot be connected to" : String.valueOf(e.getMessage());
-            throw new JoinException("no member answers HTTP at " + member + " (" + why
-                    + "); join needs the HTTP address of a node that runs: its http.port, not where it listens"
-                    + " for the others");
+            String why = e instanceof ConnectException ? "connection failed" : String.valueOf(e.getMessage());
+            throw new JoinException("no HTTP response from " + member + " (" + why
+                    + "); --join needs the HTTP address of a running member (its http.port, not its Raft port)");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new JoinException("interrupted while " + member + " was asked");
+            throw new JoinException("interrupted while waiting for " + member + " to respond");
         }
     }
 }

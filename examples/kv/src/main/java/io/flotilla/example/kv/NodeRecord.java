@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that a node was started with last, in its data directory: the next start may leave them out. Of TLS nothing is kept, because files move
- * and keys are renewed.
+ * Stores the settings of the last start in the data directory, so that later starts can omit them. TLS settings are not
+ * stored, because files move and keys are rotated.
  */
 final class NodeRecord {
     /** In place of {@code members} where the host is no founder: the other hosts. */
@@ -91,7 +91,7 @@ final class NodeRecord {
 
     private static void replace(Path dataDir, Properties settings) throws IOException {
         StringWriter text = new StringWriter();
-        settings.store(text, "How this node was started last; later starts need --data.dir alone, and tls.*.");
+        settings.store(text, "Settings of the last start. Later starts need only --data.dir and tls.*.");
         Path fresh = dataDir.resolve(FILE + ".new");
         Files.writeString(fresh, text.toString());
         try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {

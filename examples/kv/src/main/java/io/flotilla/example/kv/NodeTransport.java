@@ -9,7 +9,7 @@ import io.flotilla.transport.NettyTransportConfig;
 import io.netty.bootstrap.ServerBootstrap;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the transport of a node's host and keeps it, for HTTP may be served on its event loop. */
+/** Creates the host's transport and keeps a reference, so that the HTTP server can share its event loop. */
 final class NodeTransport implements TransportFactory {
     private final TransportFactory factory;
     private @Nullable NettyTransport made;

@@ -16,9 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a node can serve. A group counts as ready once it has answered a linearizable read here: its replica takes part, has a leader,
- * and has applied whatever was committed when it was asked. Afterwards it needs a known leader, and to
- * have a vote: a host that joins is ready when its groups count on it.
+ * Decides whether the node is ready. Each group must have served one linearizable read on this node, must have a known
+ * leader, and must count this node as a voter.
  */
 final class Readiness implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);

@@ -35,7 +35,7 @@ final class Rehearsal {
             long startNs = System.nanoTime();
             while (!ask(node, "GET /readyz").startsWith("HTTP/1.1 200")) {
                 if (System.nanoTime() - startNs > PATIENCE_NS) {
-                    throw new IOException("the node does not become ready: " + ask(node, "GET /readyz"));
+                    throw new IOException("the node did not become ready: " + ask(node, "GET /readyz"));
                 }
                 Thread.sleep(PAUSE_MS);
             }
@@ -47,7 +47,7 @@ final class Rehearsal {
                     "GET /raft/info")) {
                 String answer = ask(node, request);
                 if (!answer.startsWith("HTTP/1.1 200")) {
-                    throw new IOException(request + " was answered " + answer);
+                    throw new IOException(request + " returned " + answer);
                 }
             }
         }

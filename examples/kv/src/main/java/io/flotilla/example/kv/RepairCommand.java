@@ -20,15 +20,15 @@ final class RepairCommand {
     private static final String USAGE = """
         usage: examples/kv/bin/flotilla-kv repair --data.dir=DIR [--groups=0,1,...] [--discard] [--apply]
 
-        For groups that have lost a majority of their nodes for good. Says what it would do to the stopped node in DIR,
-        and does it with --apply: the node becomes the only member of its groups, and keeps everything that it has.
+        Recovers groups that have permanently lost their quorum. The stopped node in DIR becomes their only member
+        and keeps its data; writes that only other nodes had are lost. Without --apply, only prints the plan.
 
-          1  Stop all nodes that are left, and run this on each without --apply.
-          2  A group is repaired on one node: where its last entry has the highest term, and of those the highest index.
-             --groups names some of the groups; without it, it is all.
-          3  On every other node --discard gives up what it has of those groups.
-          4  Start the nodes, and make each other node a member again: POST /raft/join?host=ID&addr=HOST:PORT on the
-             repaired one. New nodes start with --join.
+          1  Stop all surviving nodes, and run this command on each without --apply.
+          2  Repair each group on one node: the one whose last entry has the highest term, then the highest index.
+             --groups selects groups (default: all).
+          3  On every other node, delete the replicas of those groups with --discard --apply.
+          4  Start the nodes. Add each other node with POST /raft/join?host=ID&addr=HOST:PORT on the repaired node.
+             Start new nodes with --join.
         """;
 
     private static final Set<String> KNOWN = Set.of("data.dir", "groups", "discard", "apply");
@@ -70,7 +70,7 @@ final class RepairCommand {
 
     private static String existing(String directory) throws KvConfigException {
         if (!Files.isDirectory(Path.of(directory, "raft"))) {
-            throw new KvConfigException(List.of("data.dir " + directory + " holds no node"));
+            throw new KvConfigException(List.of("data.dir " + directory + " is not a node's data directory"));
         }
         return directory;
     }
@@ -85,7 +85,7 @@ final class RepairCommand {
             if (group.matches("[0-9]{1,9}")) {
                 groups.add(Long.valueOf(group));
             } else {
-                problems.add("groups must be numbers with commas between, not \"" + text + "\"");
+                problems.add("groups must be numbers separated by commas, not \"" + text + "\"");
                 break;
             }
         }
@@ -102,8 +102,8 @@ final class RepairCommand {
             boolean possible = discard || plan.obstacle() == null;
             out.println(
                     discard
-                            ? "group " + plan.groupId() + ": everything up to index " + plan.lastIndex()
-                                    + " is deleted here"
+                            ? "group " + plan.groupId() + ": delete the local replica (last index " + plan.lastIndex()
+                                    + ")"
                             : plan.toString());
             left += possible ? 0 : 1;
             if (apply && discard) {
@@ -114,13 +114,13 @@ final class RepairCommand {
         }
         if (apply) {
             out.println((plans.size() - left) + " groups " + (discard ? "discarded" : "repaired") + ", " + left
-                    + " left as they were");
+                    + " unchanged");
             return left == 0 ? 0 : EXIT_FAILED;
         }
-        out.println("Nothing was changed. Add --apply to do it, "
+        out.println("Nothing was changed. Add --apply to proceed "
                 + (discard
-                        ? "if nobody needs these data any more."
-                        : "if the other members are lost for good; --help says how to choose the node."));
+                        ? "if this data is no longer needed."
+                        : "if the other members are permanently lost; see --help for how to choose the node."));
         return 0;
     }
 }

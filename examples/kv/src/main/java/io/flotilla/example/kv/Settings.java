@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Settings as text, from a properties file and flags {@code --name=value} that override it. Collects what is wrong with them. */
+/** Raw settings from a properties file and overriding {@code --name=value} flags. Collects validation errors. */
 final class Settings {
     private final Map<String, String> values = new TreeMap<>();
     private final Set<String> known;
@@ -156,7 +156,7 @@ final class Settings {
         if (known.contains(name)) {
             values.put(name, plain(value));
         } else {
-            problems.add(where + " is unknown; known are " + String.join(", ", known));
+            problems.add(where + " is unknown; valid settings: " + String.join(", ", known));
         }
     }
 }

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads text as editors save it: UTF-8, or UTF-16 as Windows does, each with or without a byte-order mark. */
+/** Reads a UTF-8 or UTF-16 text file, with or without a byte-order mark. */
 final class TextFile {
     private static final char BYTE_ORDER_MARK = '\ufeff';
 
@@ -32,7 +32,7 @@ final class TextFile {
                 public String getMessage() {
                     long line = 1 + text.chars().filter(c -> c == '\n').count();
                     return "line " + line + " is not " + charset
-                            + ", but perhaps in a code page of Windows: save the file" + " as UTF-8";
+                            + " (it may use a Windows code page); save the file as UTF-8";
                 }
             };
         }

@@ -1,7 +1,6 @@
 /**
- * A replicated key-value store: the complete application on Flotilla. {@code KvNode} is the process; it wires a {@code NodeHost} with
- * the state of {@link io.flotilla.example.kv.store} and the front end of {@code http}. {@code demo} starts three of them, kills one
- * and counts what is left.
+ * Entry points of the replicated key-value store. {@code KvNode} reads the settings ({@code config}), runs the replicas
+ * ({@code node}, {@code members}, {@code store}) and serves the {@code api} over {@code http} and {@code thrift}.
  */
 @NullMarked
 package io.flotilla.example.kv;

@@ -82,7 +82,7 @@ class KvConfigReaderTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        --colour=red                                           | flag --colour is unknown; known are host.id
+        --colour=red                                           | flag --colour is unknown; valid settings: host.id
         --groups=0                                             | groups must be a whole number within 1..
         --groups=many                                          | groups must be a whole number
         --threads=65                                           | threads must be a whole number within 1..64
@@ -92,25 +92,25 @@ class KvConfigReaderTest {
         --thrift.port=7002                                     | thrift.port 7002 is also the port of host.address
         --thrift.port=7003                                     | thrift.port 7003 is also http.port
         --host.address=127.0.0.1:7001                          | contradicts members, where n2 is at 127.0.0.1:7002
-        --host.address=nonsense                                | an address is host:port
-        --host.address=127.0.0.1:99999                         | an address is host:port
-        --host.listen=0.0.0.0:7002                             | in plaintext
-        --host.listen=*:7002                                   | an address is host:port or [v6]:port
-        --host.listen=::1:7002                                 | an address is host:port or [v6]:port
+        --host.address=nonsense                                | expected host:port
+        --host.address=127.0.0.1:99999                         | expected host:port
+        --host.listen=0.0.0.0:7002                             | require TLS
+        --host.listen=*:7002                                   | expected host:port or [v6]:port
+        --host.listen=::1:7002                                 | expected host:port or [v6]:port
         --host.listen=127.0.0.1:9000 --http.port=9000          | http.port 9000 is also the port of host.listen 127.0.0.1:9000
         --members=n1=127.0.0.1:7001                            | host.id n2 is not among the members
         --members=n2=127.0.0.1:7001,n2=127.0.0.1:7002          | members names the host n2 twice
         --members=n1=127.0.0.1:7001,n2=127.0.0.1:7001          | gives the address 127.0.0.1:7001 to both n1 and n2
         --members=n2                                           | each member is name=host:port
-        --members=n2=127.0.0.1                                 | an address is host:port
+        --members=n2=127.0.0.1                                 | expected host:port
         --members=n2=127.0.0.1:7002,                           | each member is name=host:port
-        --members=n2=0.0.0.0:7002                              | at which nobody can reach it
-        --members=n2=10.0.0.1:7002                             | in plaintext
+        --members=n2=0.0.0.0:7002                              | wildcard address
+        --members=n2=10.0.0.1:7002                             | require TLS
         --host.id=n 2                                          | host.id must be 1 to 255 characters
         --host.id=                                             | host.id is missing
         --data.dir=                                            | data.dir is missing
         --deployment=a/b                                       | deployment must be 1 to 255 characters
-        --tls.ca=/nowhere/ca.pem                               | TLS needs all three
+        --tls.ca=/nowhere/ca.pem                               | TLS needs all of
         --insecure=perhaps                                     | insecure must be true or false
         missing.properties                                     | the properties file missing.properties cannot be read
         """)

@@ -145,11 +145,11 @@ class MembersTest {
                 .contains("is the address of n1");
 
         String own = "--host.address=" + addressOf(2);
-        assertRefused("n2", "no member answers HTTP at", "--join=127.0.0.1:" + ports.get(5), own);
-        assertRefused("n2", "is to join \"other\"", "--join=" + httpOf("n1"), own, "--deployment=other");
+        assertRefused("n2", "no HTTP response from", "--join=127.0.0.1:" + ports.get(5), own);
+        assertRefused("n2", "--deployment is \"other\"", "--join=" + httpOf("n1"), own, "--deployment=other");
         assertRefused("n2", "has 3 groups", "--join=" + httpOf("n1"), own, "--groups=4");
         assertRefused("n1", "give this host another host.id", "--join=" + httpOf("n1"), own);
-        assertRefused("n2", "is that of n1", "--join=" + httpOf("n1"), "--host.address=" + addressOf(1));
+        assertRefused("n2", "already used by member n1", "--join=" + httpOf("n1"), "--host.address=" + addressOf(1));
     }
 
     private void assertRefused(String id, String words, String... settings) {

@@ -67,7 +67,7 @@ class RepairCommandTest {
     void whatCannotBeDoneIsSaidInWords() {
         assertThat(repair(0, "--help")).contains("usage:").contains("--discard");
         assertThat(repair(2)).contains("data.dir is missing");
-        assertThat(repair(2, "--data.dir=" + directory)).contains("holds no node");
+        assertThat(repair(2, "--data.dir=" + directory)).contains("is not a node's data directory");
         assertThat(repair(2, "--data.dir=" + directory, "--groups=1,x")).contains("groups must be numbers");
         assertThat(repair(2, "--data.dir=" + directory, "--keep=n1")).contains("flag --keep is unknown");
     }

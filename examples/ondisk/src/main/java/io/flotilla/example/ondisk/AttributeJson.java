@@ -27,13 +27,13 @@ final class AttributeJson {
         try {
             JsonElement all = JsonParser.parseString(new String(json, UTF_8));
             if (!all.isJsonObject()) {
-                throw new IllegalArgumentException("it is no object");
+                throw new IllegalArgumentException("expected an object");
             }
             all.getAsJsonObject().entrySet().stream()
                     .filter(member -> !member.getValue().isJsonNull())
                     .forEach(member -> set(attribute, member.getKey(), member.getValue()));
         } catch (JsonParseException | IllegalArgumentException e) {
-            throw new IllegalArgumentException("the body is no attribute in JSON: " + e.getMessage(), e);
+            throw new IllegalArgumentException("the body is not a valid JSON attribute: " + e.getMessage(), e);
         }
         return attribute;
     }
@@ -52,7 +52,7 @@ final class AttributeJson {
                                 .longValue());
             default ->
                 throw new IllegalArgumentException(
-                        "\"" + name + "\" is unknown; there are AttrID, AttrName, Ages, Locations and Timestamp");
+                        "\"" + name + "\" is unknown; valid fields: AttrID, AttrName, Ages, Locations and Timestamp");
         }
     }
 
@@ -70,7 +70,7 @@ final class AttributeJson {
 
     private static Map<String, String> locations(JsonElement value) {
         if (!value.isJsonObject()) {
-            throw new IllegalArgumentException("Locations must be an object of texts");
+            throw new IllegalArgumentException("Locations must be an object of strings");
         }
         Map<String, String> locations = new LinkedHashMap<>();
         JsonObject members = value.getAsJsonObject();
@@ -82,7 +82,7 @@ final class AttributeJson {
         if (value.isJsonPrimitive() && value.getAsJsonPrimitive().isString()) {
             return value.getAsString();
         }
-        throw new IllegalArgumentException(name + " must be text, not " + brief(value));
+        throw new IllegalArgumentException(name + " must be a string, not " + brief(value));
     }
 
     private static BigInteger number(String name, JsonElement value, BigInteger lowest, BigInteger highest) {

@@ -61,8 +61,8 @@ public final class AttributeMachine implements OnDiskStateMachine<DiskMap.Snapsh
         } else if (DELETE.equals(command.getCmd())) {
             attributes.remove(key);
         } else {
-            throw new IllegalArgumentException(
-                    "the command \"" + command.getCmd() + "\" is unknown; there are " + UPSERT + " and " + DELETE);
+            throw new IllegalArgumentException("the command \"" + command.getCmd() + "\" is unknown; valid commands: "
+                    + UPSERT + " and " + DELETE);
         }
     }
 

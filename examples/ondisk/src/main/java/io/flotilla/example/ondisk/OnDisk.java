@@ -23,11 +23,11 @@ public final class OnDisk implements AutoCloseable {
     private static final String USAGE = """
         -node N -port N [-dir ./raftdata-ondisk] [-ip 127.0.0.1] [-base-raft-port 11000]
         [-peers 10000,10001,10002,10003,10004,10005] [-insecure false]
-          -node            this node. 10003, 10004, 10005, and whoever is none of the peers, join a running deployment: they wait until
-                           GET /mraft/join?nodeID=N&nodeAddr=IP:PORT asks one of its nodes to let them in
-          -port            of HTTP
-          -base-raft-port  node 10000 listens there for the others, 10001 one port higher, and so on
-          -insecure true   lets nodes speak plaintext when -ip is not an address of this machine alone\
+          -node            node id. Nodes 10003 to 10005, and any not in -peers, join a running cluster when
+                           GET /mraft/join?nodeID=N&nodeAddr=IP:PORT is sent to a member
+          -port            HTTP port
+          -base-raft-port  Raft port of node 10000; node 10001 uses the next port, and so on
+          -insecure true   allows plaintext when -ip is not a loopback address\
         """;
 
     private static final List<Long> GROUPS = List.of(14_000L, 14_100L, 14_200L);

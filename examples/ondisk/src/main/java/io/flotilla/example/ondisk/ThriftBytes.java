@@ -24,7 +24,7 @@ public final class ThriftBytes {
             struct.write(new TBinaryProtocol(buffer));
             return Arrays.copyOf(buffer.getArray(), buffer.length());
         } catch (TException e) {
-            throw new IllegalArgumentException("not to be written as Thrift: " + e.getMessage(), e);
+            throw new IllegalArgumentException("cannot serialize to Thrift: " + e.getMessage(), e);
         }
     }
 
@@ -34,12 +34,13 @@ public final class ThriftBytes {
             TMemoryInputTransport input = new TMemoryInputTransport(LIMITS, bytes);
             into.read(new TBinaryProtocol(input));
             if (input.getBytesRemainingInBuffer() > 0) {
-                throw new TException(input.getBytesRemainingInBuffer() + " of them follow its end");
+                throw new TException(input.getBytesRemainingInBuffer() + " trailing bytes");
             }
             return into;
         } catch (TException | RuntimeException e) {
             throw new IllegalArgumentException(
-                    bytes.length + " bytes are no " + into.getClass().getSimpleName() + " in Thrift: " + e.getMessage(),
+                    bytes.length + " bytes are not a valid Thrift "
+                            + into.getClass().getSimpleName() + ": " + e.getMessage(),
                     e);
         }
     }

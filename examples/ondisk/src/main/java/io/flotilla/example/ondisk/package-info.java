@@ -1,6 +1,6 @@
 /**
- * Records of business data, in Thrift, on three nodes: {@code OnDisk} is the program, {@code OnDiskRaft} what it calls, {@code
- * AttributeMachine} the state machine. {@code simple} has a smaller program of the same kind, {@code tcp} a benchmark, and {@code node} what they share.
+ * A replicated store of Thrift records. {@code OnDisk} is the entry point, {@code OnDiskRaft} the service and {@code
+ * AttributeMachine} the state machine.
  */
 @NullMarked
 package io.flotilla.example.ondisk;

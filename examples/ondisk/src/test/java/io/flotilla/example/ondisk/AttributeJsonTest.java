@@ -34,8 +34,8 @@ class AttributeJsonTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            ``                             | no object
-            [1]                            | no object
+            ``                             | expected an object
+            [1]                            | expected an object
             {"AttrID":                     | JSON
             {"AttrId":1}                   | "AttrId" is unknown
             {"AttrID":-1}                  | AttrID must be a whole number within 0..18446744073709551615, not -1
@@ -43,12 +43,12 @@ class AttributeJsonTest {
             {"AttrID":1.5}                 | AttrID must be a whole number
             {"AttrID":1e999999999}         | AttrID must be a whole number
             {"AttrID":"1"}                 | AttrID must be a whole number
-            {"AttrName":1}                 | AttrName must be text, not 1
+            {"AttrName":1}                 | AttrName must be a string, not 1
             {"Ages":{}}                    | Ages must be an array of numbers
             {"Ages":[2147483648]}          | Ages must be a whole number within -2147483648..2147483647
             {"Ages":[null]}                | Ages must be a whole number
-            {"Locations":[]}               | Locations must be an object of texts
-            {"Locations":{"a":{}}}         | Locations must be text""")
+            {"Locations":[]}               | Locations must be an object of strings
+            {"Locations":{"a":{}}}         | Locations must be a string""")
     void whatIsNoAttributeIsRefusedInWords(String json, String words) {
         assertRefused(json, words);
     }
@@ -61,7 +61,7 @@ class AttributeJsonTest {
     private static void assertRefused(String json, String words) {
         assertThatThrownBy(() -> AttributeJson.read(json.getBytes(UTF_8)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageStartingWith("the body is no attribute in JSON: ")
+                .hasMessageStartingWith("the body is not a valid JSON attribute: ")
                 .hasMessageContaining(words);
     }
 }

@@ -63,12 +63,12 @@ class AttributeMachineTest extends StateMachineContract {
             assertThat(results.subList(0, 6))
                     .extracting(AttributeMachineTest::words)
                     .satisfiesExactly(
-                            words -> assertThat(words).contains("10 bytes are no Command"),
+                            words -> assertThat(words).contains("10 bytes are not a valid Thrift Command"),
                             words -> assertThat(words).contains("\"increment\" is unknown"),
                             words -> assertThat(words).contains("1 to 511 bytes, not 0"),
                             words -> assertThat(words).contains("1 to 511 bytes, not 512"),
-                            words -> assertThat(words).contains("12 bytes are no RaftAttribute"),
-                            words -> assertThat(words).contains("0 bytes are no Command"));
+                            words -> assertThat(words).contains("12 bytes are not a valid Thrift RaftAttribute"),
+                            words -> assertThat(words).contains("0 bytes are not a valid Thrift Command"));
             assertThat(results.get(6)).isEqualTo(Result.of(good.length));
             assertThat(machine.lookup("1_n")).isEqualTo(value);
         }

@@ -46,17 +46,17 @@ class ThriftBytesTest {
         byte[] whole = ThriftBytes.encode(ATTRIBUTE);
         for (int length = 0; length < whole.length; length++) {
             byte[] cut = Arrays.copyOf(whole, length);
-            assertRefused(cut, length + " bytes are no RaftAttribute");
+            assertRefused(cut, length + " bytes are not a valid Thrift RaftAttribute");
         }
-        assertRefused(Arrays.copyOf(whole, whole.length + 2), "2 of them follow its end");
+        assertRefused(Arrays.copyOf(whole, whole.length + 2), "2 trailing bytes");
     }
 
     @Test
     void lengthsThatTheBytesCannotHoldAreRefusedBeforeMemoryIsTaken() {
-        assertRefused(HexFormat.of().parseHex("0b0002" + "7fffffff"), "no RaftAttribute");
-        assertRefused(HexFormat.of().parseHex("0b0002" + "ffffffff"), "no RaftAttribute");
-        assertRefused(HexFormat.of().parseHex("0f0003" + "08" + "7fffffff"), "no RaftAttribute");
-        assertRefused(HexFormat.of().parseHex("0d0004" + "0b0b" + "7fffffff"), "no RaftAttribute");
+        assertRefused(HexFormat.of().parseHex("0b0002" + "7fffffff"), "not a valid Thrift RaftAttribute");
+        assertRefused(HexFormat.of().parseHex("0b0002" + "ffffffff"), "not a valid Thrift RaftAttribute");
+        assertRefused(HexFormat.of().parseHex("0f0003" + "08" + "7fffffff"), "not a valid Thrift RaftAttribute");
+        assertRefused(HexFormat.of().parseHex("0d0004" + "0b0b" + "7fffffff"), "not a valid Thrift RaftAttribute");
     }
 
     /** A field that nobody knows, a struct in a struct in a struct, and so on. */

@@ -54,6 +54,6 @@ record BinaryForm(byte[] key, byte[] value) {
     }
 
     private static IllegalArgumentException broken() {
-        return new IllegalArgumentException("these bytes are no key and value: a length does not fit");
+        return new IllegalArgumentException("invalid key-value encoding: a length is out of range");
     }
 }

@@ -1,4 +1,4 @@
-/** Small benchmarks under JMH: {@code examples/benchmark.sh jmh} runs them, with allocation per operation. */
+/** JMH microbenchmarks. {@code examples/benchmark.sh jmh} runs them and reports allocation per operation. */
 @NullMarked
 package io.flotilla.example.benchmark.jmh;
 

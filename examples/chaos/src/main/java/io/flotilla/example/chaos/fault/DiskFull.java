@@ -31,7 +31,8 @@ final class DiskFull implements Fault {
             deployment.node(victim).kill();
             deployment.start(deployment.node(victim));
         }
-        return "disk full at " + deployment.node(victim).id() + (restarted ? ", and SIGKILL and restart with it" : "");
+        return "disk full at " + deployment.node(victim).id()
+                + (restarted ? ", then SIGKILL and restart on the full disk" : "");
     }
 
     @Override

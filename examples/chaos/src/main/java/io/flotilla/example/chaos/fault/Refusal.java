@@ -48,18 +48,18 @@ final class Refusal {
             try {
                 hear(question.ask());
             } catch (IOException e) {
-                last = "no answer: " + e.getMessage();
+                last = "no response: " + e.getMessage();
             }
         } while (!missing.isEmpty() && again.getAsBoolean());
         if (!missing.isEmpty()) {
             throw new Violation("node " + id + " was wiped, and " + String.join(" and ", missing)
-                    + " did not refuse it in time; what it said last: " + last);
+                    + " did not refuse it in time; last response: " + last);
         }
     }
 
     private void hear(NodeClient.Reply reply) throws Violation {
         if (reply.status() == 200) {
-            throw new Violation("node " + id + " was wiped and takes part: it is ready to serve");
+            throw new Violation("node " + id + " was wiped but reports ready");
         }
         last = reply.text();
         missing.removeIf(other -> words(other).matcher(last).find());
@@ -67,9 +67,7 @@ final class Refusal {
 
     /** What the wiped node was told by another one: the handshake's refusal, as raft-core words it. */
     private Pattern words(String other) {
-        return Pattern.compile(
-                Pattern.quote("refused by " + other + ": host " + id + " comes with store ") + "[0-9a-f]+"
-                        + Pattern.quote(", but " + other + " has met it with store ") + "[0-9a-f]+"
-                        + Pattern.quote(": its store was wiped or replaced"));
+        return Pattern.compile(Pattern.quote("refused by " + other + ": host " + id + " ")
+                + "(?:(?!refused by ).)*?wiped or replaced");
     }
 }

@@ -1,4 +1,7 @@
-/** What can go wrong, a class each. A new one implements {@link io.flotilla.example.chaos.fault.Fault} and is named in {@code Faults}. */
+/**
+ * Injectable faults, one class each. To add one, implement {@link io.flotilla.example.chaos.fault.Fault} and list it in
+ * {@code Faults}.
+ */
 @NullMarked
 package io.flotilla.example.chaos.fault;
 

@@ -38,7 +38,7 @@ class RefusalTest {
         Answers answers = new Answers(notReady(WAITING + BY_N2), new NodeClient.Reply(200, new byte[0]));
         assertThatThrownBy(() -> refusal.await(answers, answers::areLeft))
                 .isInstanceOf(Violation.class)
-                .hasMessage("node n1 was wiped and takes part: it is ready to serve");
+                .hasMessage("node n1 was wiped but reports ready");
     }
 
     @Test
@@ -72,7 +72,7 @@ class RefusalTest {
         Answers silence = new Answers();
         assertThatThrownBy(() -> refusal.await(silence, () -> false))
                 .isInstanceOf(Violation.class)
-                .hasMessageContainingAll("did not refuse it", "no answer: Read timed out");
+                .hasMessageContainingAll("did not refuse it", "no response: Read timed out");
     }
 
     private static NodeClient.Reply notReady(String why) {

@@ -59,7 +59,7 @@ public final class Demo {
         try {
             demo = new Demo(options);
         } catch (IOException e) {
-            System.err.println("cannot begin: " + e.getMessage());
+            System.err.println("cannot start: " + e.getMessage());
             return EXIT_USAGE;
         }
         Thread cleaner = new Thread(demo::cleanUp, "clean-up");
@@ -100,7 +100,7 @@ public final class Demo {
         victim.kill();
         load.onKill();
         awaitAcked(load, records.count() / 3 * 2, begin);
-        say("Starting node " + victim.id() + " again; writes go on.");
+        say("Restarting node " + victim.id() + " while writes continue.");
         victim.start();
         awaitAcked(load, records.count(), begin);
         double seconds = (System.nanoTime() - begin) / 1e9;
@@ -158,7 +158,7 @@ public final class Demo {
             if (verification.wrong() + verification.unread() == 0 && verification.right() == records.count()) {
                 verified++;
             } else {
-                say("  node " + node.id() + ": " + verification.wrong() + " keys are gone or differ, "
+                say("  node " + node.id() + ": " + verification.wrong() + " keys are missing or wrong, "
                         + verification.unread() + " could not be read");
             }
         }
@@ -183,7 +183,7 @@ public final class Demo {
 
     private static void tell(Load load, double seconds, int lost, boolean good) {
         say(String.format(
-                "%d writes acknowledged in %.1f s (%.0f/s), %d sent again around the kill, %d given up.",
+                "%d writes acknowledged in %.1f s (%.0f/s), %d retried, %d failed.",
                 load.acked(), seconds, load.acked() / seconds, load.repeated(), load.failed()));
         say(String.format(
                 "Latency at the client: p50 %d us, p99 %d us, p99.9 %d us. Longest unavailability of a group: %d ms.",
@@ -191,23 +191,23 @@ public final class Demo {
                 load.latencyUs().getValueAtPercentile(99),
                 load.latencyUs().getValueAtPercentile(99.9),
                 load.longestUnavailableMs()));
-        say(good ? "Nothing acknowledged was lost." : "SOMETHING IS WRONG: " + lost + " acknowledged keys lost.");
+        say(good ? "No acknowledged write was lost." : "FAILED: " + lost + " acknowledged keys lost.");
     }
 
     private void tellWhatToTry() throws IOException {
         int port = cluster.nodes().get(0).httpPort();
         String url = "http://127.0.0.1:" + port + "/raft/key?key=hello";
-        say("The nodes go on running. Try:");
+        say("The nodes are still running. Try:");
         say("  curl -X POST '" + url + "&val=world'");
         say("  curl '" + url + "&sync=true'");
         say("  curl 'http://127.0.0.1:" + port + "/raft/info'");
         if (!cluster.thriftPorts().isEmpty()) {
             say("Thrift is served on the ports " + cluster.thriftPorts());
         }
-        say("Processes and how to start each again: " + cluster.describe());
+        say("Process ids and restart commands: " + cluster.describe());
         StringBuilder pids = new StringBuilder();
         cluster.nodes().forEach(node -> pids.append(' ').append(node.pid()));
-        say("To end it: kill" + pids + "; rm -r " + directory);
+        say("To stop and clean up: kill" + pids + "; rm -r " + directory);
     }
 
     private static void say(String text) {

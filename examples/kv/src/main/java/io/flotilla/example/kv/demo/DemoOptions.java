@@ -31,19 +31,19 @@ record DemoOptions(
             usage: examples/demo.sh [--records N] [--groups N] [--input FILE] [--clients N] [--keep] [--thrift]
 
               --records N    how many records of about 2 KB to generate                          default: 20000
-              --groups N     over how many Raft groups                                              default: 32
+              --groups N     number of Raft groups                                                  default: 32
               --input FILE   your own data, a record per line                                     default: none
-              --clients N    connections that write at once                                         default: 64
-              --keep         leave the three nodes running, and say how to reach them
+              --clients N    concurrent client connections                                          default: 64
+              --keep         leave the three nodes running, and print their addresses
               --thrift       have the nodes serve Thrift as well as HTTP
               --help         this text
 
-            A line of FILE is what stands between line feeds, byte for byte: any bytes, also none, also a carriage
-            return before the line feed; the last line needs no line feed. The key is the SHA-256 of these bytes in
+            FILE is split at line feeds only; a line may be empty or hold any bytes, including a trailing carriage
+            return. The last line needs no line feed. The key is the SHA-256 of these bytes in
             lower-case hexadecimal digits, the value is the line. Equal lines are one record.
 
             Exit code: 0 if every write was acknowledged and found on each node, 1 if anything is wrong, 2 for
-            arguments or input that cannot be used.
+            invalid arguments or input.
             """;
 
     private static final int MAX_RECORDS = 100_000_000;
@@ -80,7 +80,7 @@ record DemoOptions(
             case "--thrift" -> new DemoOptions(records, groups, input, clients, keep, true, sabotage, directory);
             case "--sabotage" -> new DemoOptions(records, groups, input, clients, keep, thrift, true, directory);
             case "--directory" -> withDirectory(Path.of(value(name, left)));
-            default -> throw new IllegalArgumentException("\"" + name + "\" is not known\n" + USAGE);
+            default -> throw new IllegalArgumentException("unknown option \"" + name + "\"\n" + USAGE);
         };
     }
 

@@ -83,7 +83,7 @@ public final class Grow {
         load.start();
         awaitWrites(load);
 
-        say("Writes go on. Node n4 joins.");
+        say("Adding node n4 while writes continue.");
         long begin = System.nanoTime();
         fourth.start();
         fourth.awaitReady(STEP_SECONDS);
@@ -93,7 +93,7 @@ public final class Grow {
         List<NodeProcess> stay = new ArrayList<>(cluster.nodes());
         NodeProcess leader = cluster.busiest();
         stay.remove(leader);
-        say("Node " + leader.id() + ", which leads groups, is removed.");
+        say("Removing node " + leader.id() + ", which leads some groups.");
         begin = System.nanoTime();
         remove(leader, fourth);
         done("remove_ms", begin);
@@ -101,7 +101,7 @@ public final class Grow {
         awaitWrites(load);
 
         NodeProcess lost = stay.remove(0);
-        say("Node " + lost.id() + " is killed, its directory is deleted, and it joins again.");
+        say("Killing node " + lost.id() + ", deleting its data directory and rejoining it.");
         begin = System.nanoTime();
         lost.end();
         RunDirectory.remove(lost.dataDir());
@@ -161,8 +161,8 @@ public final class Grow {
             while (!verification.isDone()) {
                 LockSupport.parkNanos(POLL_NS);
             }
-            say("  " + member.id() + ": " + verification.right() + " right, " + verification.wrong() + " wrong, "
-                    + verification.unread() + " without an answer");
+            say("  " + member.id() + ": " + verification.right() + " correct, " + verification.wrong() + " wrong, "
+                    + verification.unread() + " unreadable");
             lost += written.count() - verification.right();
         }
         Map<String, Long> line = new LinkedHashMap<>();

@@ -41,11 +41,11 @@ final class InputRecords implements Records {
      */
     static InputRecords read(Path path) throws IOException {
         if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
-            throw new IOException("the input " + path + " is no file that can be read");
+            throw new IOException("the input " + path + " is not a readable file");
         }
         if (Files.size(path) > MAX_FILE_BYTES) {
             throw new IOException(
-                    "the input " + path + " is larger than " + MAX_FILE_BYTES + " bytes; give a part of it");
+                    "the input " + path + " is larger than " + MAX_FILE_BYTES + " bytes; use a smaller file");
         }
         byte[] file = Files.readAllBytes(path);
         int lines = countLines(file);
@@ -83,7 +83,7 @@ final class InputRecords implements Records {
 
     @Override
     public String words() {
-        return lines + " lines, " + starts.length + " of them different,";
+        return lines + " lines (" + starts.length + " distinct)";
     }
 
     @Override

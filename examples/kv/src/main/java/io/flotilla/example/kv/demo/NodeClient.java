@@ -131,7 +131,7 @@ public final class NodeClient implements AutoCloseable {
             return reply();
         } catch (IOException | RuntimeException e) {
             close();
-            throw e instanceof IOException io ? io : new IOException("the answer makes no sense: " + e, e);
+            throw e instanceof IOException io ? io : new IOException("malformed HTTP response: " + e, e);
         }
     }
 
@@ -163,7 +163,7 @@ public final class NodeClient implements AutoCloseable {
         }
         byte[] body = in.readNBytes(length);
         if (body.length < length) {
-            throw new EOFException("the answer ended after " + body.length + " of " + length + " bytes");
+            throw new EOFException("the response ended after " + body.length + " of " + length + " bytes");
         }
         if (last) {
             close();
@@ -175,7 +175,7 @@ public final class NodeClient implements AutoCloseable {
         StringBuilder line = new StringBuilder();
         for (int b = in.read(); b != '\n'; b = in.read()) {
             if (b < 0) {
-                throw new EOFException("the connection ended in the middle of an answer");
+                throw new EOFException("the connection closed in the middle of a response");
             }
             if (b != '\r') {
                 line.append((char) b);

@@ -135,7 +135,7 @@ public final class NodeProcess {
      */
     public synchronized void start() throws IOException {
         if (ended) {
-            throw new IOException("node " + id + " is not started any more: it was ended");
+            throw new IOException("node " + id + " cannot be started after shutdown");
         }
         Files.createDirectories(dataDir);
         Files.createDirectories(temporary);
@@ -166,7 +166,7 @@ public final class NodeProcess {
         Process running = process;
         try {
             if (running != null && !running.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
-                System.err.println("process " + running.pid() + " of node " + id + " does not end");
+                System.err.println("process " + running.pid() + " of node " + id + " did not exit");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -179,7 +179,7 @@ public final class NodeProcess {
         String last = "nothing";
         while (System.nanoTime() - deadline < 0) {
             if (!isAlive()) {
-                throw new IOException("node " + id + " ended by itself; see " + dataDir.resolve("node.log"));
+                throw new IOException("node " + id + " exited unexpectedly; see " + dataDir.resolve("node.log"));
             }
             try (NodeClient client = new NodeClient(httpPort)) {
                 NodeClient.Reply reply = client.get("/readyz", true);

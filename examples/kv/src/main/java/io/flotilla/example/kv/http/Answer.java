@@ -28,7 +28,7 @@ record Answer(int status, String contentType, byte[] body, int retryAfterSeconds
     static final Answer DONE = ok("OK");
 
     /** There are no bytes to answer with. */
-    static final Answer ABSENT = error(404, "nothing is stored under this key", Outcome.NOT_APPLIED);
+    static final Answer ABSENT = error(404, "key not found", Outcome.NOT_APPLIED);
 
     /** Success, with {@code result} as JSON. */
     static Answer ok(@Nullable Object result) {

@@ -22,7 +22,7 @@ final class BadRequestException extends Exception {
     /** A method that a path does not know; {@code allowed} are those that it does, separated by commas. */
     static BadRequestException wrongMethod(String method, String path, String allowed) {
         return new BadRequestException(
-                405, method + " is not possible on " + path + "; possible are: " + allowed, allowed);
+                405, method + " is not allowed on " + path + "; allowed methods: " + allowed, allowed);
     }
 
     /** The HTTP status to answer with. */

@@ -34,8 +34,7 @@ record HostParameters(@Nullable String address, @Nullable String id, long store)
 
     String requiredAddress() throws BadRequestException {
         if (address == null) {
-            throw new BadRequestException(
-                    "parameter \"addr\" is missing: where the others reach the host, as host:port");
+            throw new BadRequestException("parameter \"addr\" is missing; give the host's Raft address as host:port");
         }
         return address;
     }
@@ -43,7 +42,7 @@ record HostParameters(@Nullable String address, @Nullable String id, long store)
     private static String reachable(String text) {
         HostPort address = HostPort.parse(text);
         if (address.isWildcard()) {
-            throw new IllegalArgumentException("nobody can be reached at " + text);
+            throw new IllegalArgumentException("peers cannot connect to the wildcard address " + text);
         }
         return address.toString();
     }

@@ -64,7 +64,7 @@ final class HttpConnection extends Conversation {
         head = request;
         int hosts = request.headers().getAll(HttpHeaderNames.HOST).size();
         if (hosts > 1 || (hosts == 0 && request.protocolVersion().equals(HttpVersion.HTTP_1_1))) {
-            refuse(ctx, Answer.error(400, "a request has one Host header, not " + hosts, Outcome.NOT_APPLIED));
+            refuse(ctx, Answer.error(400, "a request must have one Host header, not " + hosts, Outcome.NOT_APPLIED));
         } else if (HttpUtil.getContentLength(request, 0L) > limits.bodyBytes()) {
             refuse(ctx, tooLong(413, "body", limits.bodyBytes()));
         } else if (HttpUtil.is100ContinueExpected(request)) {
@@ -85,7 +85,7 @@ final class HttpConnection extends Conversation {
             return;
         }
         if (!memory.take(bytes.readableBytes())) {
-            String message = "this node has no memory for more bodies now";
+            String message = "this node has no memory left for request bodies; try again";
             refuse(ctx, Answer.error(503, message, Outcome.NOT_APPLIED));
             return;
         }
@@ -104,7 +104,7 @@ final class HttpConnection extends Conversation {
     private void serve(ChannelHandlerContext ctx, byte[] bytes) {
         HttpRequest request = head;
         if (request == null) {
-            throw new IllegalStateException("the end of a body came without a request");
+            throw new IllegalStateException("received the end of a body without a request");
         }
         head = null;
         String type = request.headers().get(HttpHeaderNames.CONTENT_TYPE, "");

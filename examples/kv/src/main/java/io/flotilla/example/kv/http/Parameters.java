@@ -37,7 +37,7 @@ final class Parameters {
         List<String> names = List.of(known);
         for (String name : values.keySet()) {
             if (!names.contains(name)) {
-                throw new BadRequestException("parameter \"" + name + "\" is unknown; known are "
+                throw new BadRequestException("parameter \"" + name + "\" is unknown; valid parameters: "
                         + String.join(", ", names) + ". An & or = in a value has to be percent-encoded");
             }
         }

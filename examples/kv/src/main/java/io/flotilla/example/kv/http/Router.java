@@ -58,8 +58,9 @@ final class Router {
                 default ->
                     throw new BadRequestException(
                             404,
-                            "nothing is at " + request.path() + "; known are /raft/key, /raft/info, /raft/members,"
-                                    + " /raft/join, /raft/del, /raft/resume, /healthz, /readyz");
+                            "unknown path " + request.path()
+                                    + "; valid paths: /raft/key, /raft/info, /raft/members, /raft/join, /raft/del, "
+                                    + "/raft/cancel, /raft/resume, /healthz, /readyz");
             };
         } catch (BadRequestException | RuntimeException e) {
             return CompletableFuture.completedFuture(Failures.ofRead(e)); // nothing was begun
@@ -112,7 +113,7 @@ final class Router {
         }
         HostParameters host = HostParameters.of(request.parameters().only("addr", "host", "store"));
         if ((host.address() == null) == (host.id() == null)) {
-            throw new BadRequestException("one of the parameters \"addr\" and \"host\" says who is to leave");
+            throw new BadRequestException("give exactly one of the parameters \"addr\" and \"host\"");
         }
         return changed(service.remove(host.address(), host.id()));
     }

@@ -1,13 +1,11 @@
 /**
- * The front end: HTTP/1.1 on Netty, with a limit on everything a client can send or hold.
+ * The HTTP/1.1 server, built on Netty, with limits on request size, connections and time. Pipelined requests are served
+ * in order, one at a time. Nothing blocks an event loop.
  *
  * <pre>
  *   bytes ─▶ SenderWatch ─▶ HTTP codec ─▶ one message at a time ─▶ HttpConnection ─▶ Router ─▶ KvService
  *                                                                        ◀── Answer ◀──┘
  * </pre>
- *
- * <p>A connection serves one request after the other: pipelined ones wait in order. Everything runs on the server's own event loops and
- * nothing there blocks.
  */
 @NullMarked
 package io.flotilla.example.kv.http;

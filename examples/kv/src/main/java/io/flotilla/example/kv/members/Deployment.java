@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a new host has to know of a deployment, as one of its members tells it.
+ * The cluster description that a joining host fetches from a member.
  *
  * @param deployment its name
  * @param groups how many groups the keys are spread over
@@ -19,8 +19,8 @@ public record Deployment(String deployment, int groups, List<Host> hosts) {
      * A member's host.
      *
      * @param id its name
-     * @param address where the others reach it
-     * @param connected whether the member that tells has a connection to it
+     * @param address its Raft address
+     * @param connected whether the responding member has a connection to it
      */
     public record Host(String id, String address, boolean connected) {}
 
@@ -50,7 +50,7 @@ public record Deployment(String deployment, int groups, List<Host> hosts) {
                 return read;
             }
         } catch (JsonParseException e) {
-            throw new IllegalArgumentException("no JSON of a member", e);
+            throw new IllegalArgumentException("invalid JSON for a member list", e);
         }
         throw new IllegalArgumentException("fields are missing");
     }

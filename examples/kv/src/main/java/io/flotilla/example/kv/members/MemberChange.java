@@ -1,10 +1,10 @@
 package io.flotilla.example.kv.members;
 
 /**
- * What became of a request to change the members.
+ * The result of a membership request.
  *
- * @param state how it stands
- * @param words what to tell whoever asked
+ * @param state progress of the change
+ * @param words message for the client
  */
 public record MemberChange(State state, String words) {
     /** How a change stands. */

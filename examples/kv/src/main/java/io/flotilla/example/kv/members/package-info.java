@@ -1,7 +1,6 @@
 /**
- * Who belongs to the deployment: {@link io.flotilla.example.kv.members.MemberChanges} makes a host a member of every group and removes it
- * again, {@link io.flotilla.example.kv.members.AddressBook} knows where hosts are, {@link io.flotilla.example.kv.members.Deployment} is what
- * a new host has to know of both.
+ * Cluster membership. {@code MemberChanges} adds a host to all groups, removes it, or cancels a pending change. {@code
+ * AddressBook} maps host ids to Raft addresses.
  */
 @NullMarked
 package io.flotilla.example.kv.members;

@@ -111,8 +111,8 @@ public final class ServerTls implements AutoCloseable {
         long last = loggedNs.get();
         if (now - last >= PAUSE_NS && loggedNs.compareAndSet(last, now)) {
             // what it sent instead may be a secret of its own, and Netty's message has it
-            String reason = cause instanceof NotSslRecordException ? "it speaks plaintext" : cause.toString();
-            LOG.warn("no TLS with {}: {} ({} such clients so far)", channel.remoteAddress(), reason, count);
+            String reason = cause instanceof NotSslRecordException ? "the client sent plaintext" : cause.toString();
+            LOG.warn("TLS handshake with {} failed: {} ({} failures so far)", channel.remoteAddress(), reason, count);
         }
     }
 }

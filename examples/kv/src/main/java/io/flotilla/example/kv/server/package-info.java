@@ -1,6 +1,6 @@
 /**
- * What the front ends share: a listener with event loops of its own, and the way a client is treated, whatever it speaks. A connection is
- * served one request after the other, nothing on an event loop blocks, and a client can hold a connection only so long.
+ * Connection handling shared by the HTTP and Thrift servers: listener, connection limit, timeouts and TLS. Each
+ * connection serves one request at a time, and nothing blocks an event loop.
  */
 @NullMarked
 package io.flotilla.example.kv.server;

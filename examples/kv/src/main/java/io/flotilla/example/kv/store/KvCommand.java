@@ -81,9 +81,9 @@ public record KvCommand(byte[] key, byte @Nullable [] value) {
     public static KvCommand decode(DirectBuffer buffer, int offset, int length) throws KvStoreException {
         require(length > KEY_OFFSET, "only " + length + " bytes long");
         int version = buffer.getByte(offset);
-        require(version == VERSION, "of version " + version + "; this program knows " + VERSION);
+        require(version == VERSION, "of version " + version + "; the supported version is " + VERSION);
         int type = buffer.getByte(offset + TYPE_OFFSET);
-        require(type == PUT || type == DELETE, "of type " + type + "; known are " + PUT + " and " + DELETE);
+        require(type == PUT || type == DELETE, "of type " + type + "; valid types are " + PUT + " and " + DELETE);
         int keyLength =
                 Short.toUnsignedInt(buffer.getShort(offset + KEY_LENGTH_OFFSET, java.nio.ByteOrder.LITTLE_ENDIAN));
         int valueLength = length - KEY_OFFSET - keyLength;

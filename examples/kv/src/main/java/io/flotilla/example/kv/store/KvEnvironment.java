@@ -140,7 +140,7 @@ final class KvEnvironment implements AutoCloseable {
                 meta.put(txn, key, text(expected));
                 txn.commit();
             } else if (!found.equals(expected)) {
-                throw new KvStoreException("the key-value store in " + directory + " was made with " + name + " \""
+                throw new KvStoreException("the key-value store in " + directory + " was created with " + name + " \""
                         + found + "\"; this program was started with \"" + expected + "\"");
             }
         }
@@ -151,7 +151,7 @@ final class KvEnvironment implements AutoCloseable {
             NewEnvironment.makeIfAbsent(directory, FILE, FILE_MODE);
             ReaderSlots.prepare(directory, MAX_READERS);
         } catch (IOException | LmdbException e) {
-            throw new KvStoreException("a key-value store in " + directory + " cannot be made or opened: " + e, e);
+            throw new KvStoreException("the key-value store in " + directory + " cannot be created or opened: " + e, e);
         }
     }
 
@@ -189,7 +189,7 @@ final class KvEnvironment implements AutoCloseable {
     static KvStoreException unusable(Path directory, @Nullable LmdbException cause) {
         return new KvStoreException(
                 "the key-value store in " + directory + " cannot be opened: "
-                        + (cause == null ? "no reason known" : cause.getMessage()),
+                        + (cause == null ? "unknown cause" : cause.getMessage()),
                 cause);
     }
 

@@ -29,7 +29,7 @@ public final class KvSnapshot {
     /** Streams the state as {@link SnapshotFormat} says, and closes the snapshot. */
     synchronized void save(KvEnvironment environment, OutputStream out, StopSignal stop) throws Exception {
         if (closed) {
-            throw new IllegalStateException("the snapshot was saved or closed before");
+            throw new IllegalStateException("the snapshot was already saved or closed");
         }
         BufferedOutputStream buffered = new BufferedOutputStream(out, BUFFER_BYTES);
         try (Cursor<DirectBuffer> cursor = environment.data.openCursor(txn)) {

@@ -53,7 +53,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
             throw new IllegalStateException("the state machine of group " + groupId + " is closed");
         }
         if (!(query instanceof KvQuery known)) {
-            throw new IllegalArgumentException("a key-value group answers a KvQuery, not " + query.getClass());
+            throw new IllegalArgumentException("the query must be a KvQuery, not " + query.getClass());
         }
         if (known instanceof KvQuery.Get get) {
             return store.get(groupId, get.key());

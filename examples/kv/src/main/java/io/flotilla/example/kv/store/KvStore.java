@@ -86,7 +86,7 @@ public final class KvStore implements AutoCloseable {
         try {
             Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new KvStoreException("the directory " + directory + " cannot be made: " + e, e);
+            throw new KvStoreException("the directory " + directory + " cannot be created: " + e, e);
         }
         KvEnvironment environment = KvEnvironment.open(directory, identity);
         try {
@@ -392,7 +392,8 @@ public final class KvStore implements AutoCloseable {
         if (environment.isFull(cause)) {
             full = true;
             return new KvStoreException(
-                    "the disk of the key-value store is full; what waits in memory is tried again", cause);
+                    "the disk of the key-value store is full; pending writes stay in memory and will be " + "retried",
+                    cause);
         }
         failure = cause;
         return fenced(cause);
@@ -437,6 +438,6 @@ public final class KvStore implements AutoCloseable {
 
     private static KvStoreException fenced(Throwable reason) {
         return new KvStoreException(
-                "the key-value store failed and takes no more writes: " + reason.getMessage(), reason);
+                "the key-value store failed and accepts no more writes: " + reason.getMessage(), reason);
     }
 }

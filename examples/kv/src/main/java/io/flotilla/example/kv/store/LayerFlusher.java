@@ -72,12 +72,12 @@ final class LayerFlusher implements Runnable, AutoCloseable {
             store.flush();
             if (isFailing) {
                 isFailing = false;
-                LOG.info("applied commands are written again");
+                LOG.info("flushing to the key-value store has resumed");
             }
         } catch (KvStoreException e) {
             if (!isFailing) {
                 isFailing = true;
-                LOG.error("applied commands cannot be written: {}", e.getMessage());
+                LOG.error("cannot flush applied commands to the key-value store: {}", e.getMessage());
             }
         }
     }

@@ -83,7 +83,7 @@ final class SnapshotFormat {
                         "begins with " + Integer.toHexString(magic) + " version " + version + "; expected "
                                 + Integer.toHexString(MAGIC) + " version " + VERSION);
                 appliedIndex = in.readLong();
-                require(appliedIndex >= 0, "claims the applied index " + appliedIndex);
+                require(appliedIndex >= 0, "has the invalid applied index " + appliedIndex);
             } catch (EOFException e) {
                 throw truncated(e);
             }
@@ -128,8 +128,7 @@ final class SnapshotFormat {
             require(claimed == count, "ends after " + count + " keys; " + claimed + " were written");
             require(
                     computed == stored,
-                    "has the checksum " + Integer.toHexString(computed) + "; written was "
-                            + Integer.toHexString(stored));
+                    "has the checksum " + Integer.toHexString(computed) + "; expected " + Integer.toHexString(stored));
         }
 
         private KvStoreException truncated(EOFException cause) {

@@ -1,17 +1,16 @@
 /**
- * The replicated state: one LMDB environment per host, {@link io.flotilla.example.kv.store.KvStore}, which all groups share, and a
- * state machine per group on top of it.
+ * The replicated state: one state machine per group, over one LMDB environment per host ({@link
+ * io.flotilla.example.kv.store.KvStore}).
+ *
+ * <p>The Raft log already makes commands durable, so the store only has to recover a prefix of them after a crash.
+ * {@code MDB_NOSYNC} could corrupt the file, and {@code MDB_NOMETASYNC} costs an fsync per batch and group. The store
+ * therefore buffers the batches of all groups in a layer, which costs two fsyncs in LMDB's safest mode at any load. A
+ * layer ends at a batch boundary and is committed in one transaction with its groups' applied indexes.
  *
  * <pre>
  *   update ──▶ pending layer (memory) ── every 3 s or 32 MiB, or at sync ──▶ one LMDB transaction, synchronous
  *   lookup ──▶ pending layers, then LMDB
  * </pre>
- *
- * <p>Why so: the log already made every command durable, so the state needs no flush of its own per batch; a prefix that survives a
- * crash is enough. {@code MDB_NOSYNC} would be the cheap way and may leave a file that is no state at all; {@code MDB_NOMETASYNC} keeps a
- * prefix, and still costs one flush for every batch of every group. Gathering the batches of all groups in memory costs two flushes per
- * layer whatever the load, in LMDB's safest mode. Each layer is cut between batches and written in one transaction together with the
- * applied indexes of its groups, so that what a crash leaves is a prefix for every group.
  */
 @NullMarked
 package io.flotilla.example.kv.store;

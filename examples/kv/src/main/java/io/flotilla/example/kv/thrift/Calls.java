@@ -38,7 +38,7 @@ final class Calls {
             in = new TBinaryProtocol(new TMemoryInputTransport(configuration, frame), true, true);
             call = in.readMessageBegin();
         } catch (TException e) {
-            String message = "this is no call in Thrift's strict binary protocol: " + reason(e);
+            String message = "the message is not in Thrift's strict binary protocol: " + reason(e);
             return CompletableFuture.completedFuture(Reply.last(TApplicationException.PROTOCOL_ERROR, message));
         }
         try {
@@ -56,7 +56,7 @@ final class Calls {
         if (call.type != TMessageType.CALL) {
             throw new TApplicationException(
                     TApplicationException.INVALID_MESSAGE_TYPE,
-                    "a message of type " + call.type + " is no call; every method here is answered");
+                    "message type " + call.type + " is not supported; expected CALL");
         }
         return switch (call.name) {
             case "get" -> get(call, read(new KeyValue.get_args(), in));
@@ -66,7 +66,7 @@ final class Calls {
                 String name = call.name.length() > MAX_NAME ? call.name.substring(0, MAX_NAME) + "…" : call.name;
                 throw new TApplicationException(
                         TApplicationException.UNKNOWN_METHOD,
-                        "there is no method \"" + name + "\"; known are get, put, remove");
+                        "there is no method \"" + name + "\"; valid methods: get, put, remove");
             }
         };
     }
@@ -129,7 +129,7 @@ final class Calls {
 
     private static byte[] value(boolean given, byte[] value) {
         if (!given) {
-            throw new FlotillaException.InvalidRequest("the value is missing; it may be empty");
+            throw new FlotillaException.InvalidRequest("the value is missing (an empty value is allowed)");
         }
         if (value.length > KvCommand.MAX_VALUE_BYTES) {
             throw new FlotillaException.InvalidRequest("a value of " + value.length + " bytes is too long; at most "
@@ -156,14 +156,14 @@ final class Calls {
         arguments.read(in);
         int left = in.getTransport().getBytesRemainingInBuffer();
         if (left > 0) {
-            throw new TException(left + " bytes follow them; a frame holds one call");
+            throw new TException(left + " trailing bytes; a frame must hold exactly one call");
         }
         return arguments;
     }
 
     private static String reason(TException e) {
         return e instanceof TTransportException
-                ? "it is cut short, or of types that Thrift does not have"
+                ? "the data is truncated or has an invalid field type"
                 : String.valueOf(e.getMessage());
     }
 }

@@ -65,7 +65,7 @@ record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last) {
             protocol.writeMessageEnd();
             return out;
         } catch (TException e) {
-            throw new IllegalStateException("an answer cannot be written to memory", e);
+            throw new IllegalStateException("cannot serialize the reply", e);
         }
     }
 }

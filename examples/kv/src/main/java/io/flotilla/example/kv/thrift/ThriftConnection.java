@@ -27,7 +27,7 @@ final class ThriftConnection extends Conversation {
             return;
         }
         if (message instanceof FrameDecoder.NoMemory) {
-            String busy = "the node has no memory left for this call, and has not begun it; try again";
+            String busy = "the node has no memory left for this call and did not execute it; try again";
             answerLast(
                     ctx, Reply.last(TApplicationException.INTERNAL_ERROR, busy).frame());
             return;
@@ -50,12 +50,13 @@ final class ThriftConnection extends Conversation {
 
     private ByteBuf refusal(int length) {
         if (length >>> Short.SIZE == UNFRAMED) {
-            String message = "this port speaks the framed transport; wrap the socket in TFramedTransport";
+            String message = "this port requires the framed transport; wrap the socket in TFramedTransport";
             return Reply.last(TApplicationException.INVALID_TRANSFORM, message).bare();
         }
-        String message =
-                "a frame of " + Integer.toUnsignedString(length) + " bytes is no call: 1 to " + limits.frameBytes()
-                        + " are allowed. Is this a client of framed Thrift, with TLS as this port has it?";
+        String message = "a frame of " + Integer.toUnsignedString(length)
+                + " bytes is outside the allowed range of 1 to " + limits.frameBytes()
+                + "; check the size of the value, and that the client uses the framed transport and the "
+                + "same TLS setting as this port";
         return Reply.last(TApplicationException.PROTOCOL_ERROR, message).frame();
     }
 }

@@ -38,7 +38,7 @@ class InputRecordsTest {
 
         assertThat(records.key(0)).isEqualTo("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
         assertThat(records.key(1)).isEqualTo("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
-        assertThat(records.words()).isEqualTo("2 lines, 2 of them different,");
+        assertThat(records.words()).isEqualTo("2 lines (2 distinct)");
     }
 
     @Test
@@ -75,9 +75,9 @@ class InputRecordsTest {
         Path empty = file("");
 
         assertThatThrownBy(() -> InputRecords.read(empty)).hasMessageContaining("has 0 lines");
-        assertThatThrownBy(() -> InputRecords.read(directory)).hasMessageContaining("is no file that can be read");
+        assertThatThrownBy(() -> InputRecords.read(directory)).hasMessageContaining("is not a readable file");
         assertThatThrownBy(() -> InputRecords.read(directory.resolve("absent")))
-                .hasMessageContaining("is no file that can be read");
+                .hasMessageContaining("is not a readable file");
     }
 
     private List<String> lines(String content) throws IOException {

@@ -63,13 +63,13 @@ class MemberRoutesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
         POST   | /raft/join                          | 400 | "addr\\" is missing
-        POST   | /raft/join?addr=nonsense            | 400 | an address is host:port
-        POST   | /raft/join?addr=0.0.0.0:1           | 400 | nobody can be reached
+        POST   | /raft/join?addr=nonsense            | 400 | expected host:port
+        POST   | /raft/join?addr=0.0.0.0:1           | 400 | wildcard address
         POST   | /raft/join?addr=a:1&host=a%20b      | 400 | must be a host.id
         POST   | /raft/join?addr=a:1&store=x         | 400 | hexadecimal
         GET    | /raft/join?addr=a:1                 | 405 | POST
-        DELETE | /raft/del                           | 400 | who is to leave
-        DELETE | /raft/del?addr=a:1&host=b           | 400 | who is to leave
+        DELETE | /raft/del                           | 400 | exactly one
+        DELETE | /raft/del?addr=a:1&host=b           | 400 | exactly one
         POST   | /raft/del?host=b                    | 405 | DELETE
         POST   | /raft/resume                        | 400 | group
         POST   | /raft/resume?group=x                | 400 | the number of a group
@@ -91,9 +91,9 @@ class MemberRoutesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         `` | fields are missing
-        <html> | no JSON
-        [] | no JSON
-        {"result":"OK"} | no JSON
+        <html> | invalid JSON
+        [] | invalid JSON
+        {"result":"OK"} | invalid JSON
         {"result":{"deployment":"d","groups":3}} | fields are missing
         {"result":{"deployment":"d","groups":3,"hosts":[{"id":"a"}]}} | fields are missing
         {"result":{"deployment":"d","groups":0,"hosts":[{"id":"a","address":"b"}]}} | fields are missing

@@ -73,22 +73,25 @@ class ThriftAbuseTest {
         return Stream.of(
                 Arguments.of("unknown method", put("steal", TMessageType.CALL, p -> {}), 1, "no method \"steal\""),
                 Arguments.of(
-                        "long name", put("x".repeat(9999), TMessageType.CALL, p -> {}), 1, "xxx…\"; known are get"),
-                Arguments.of("one way", put("put", TMessageType.ONEWAY, p -> {}), 2, "type 4 is no call"),
-                Arguments.of("a reply", put("put", TMessageType.REPLY, p -> {}), 2, "type 2 is no call"),
-                Arguments.of("cut", Arrays.copyOf(whole, whole.length - 3), unreadable, "cut short"),
-                Arguments.of("two calls", Arrays.copyOf(whole, whole.length + 9), unreadable, "9 bytes follow them"),
+                        "long name",
+                        put("x".repeat(9999), TMessageType.CALL, p -> {}),
+                        1,
+                        "xxx…\"; valid methods: get"),
+                Arguments.of("one way", put("put", TMessageType.ONEWAY, p -> {}), 2, "type 4 is not supported"),
+                Arguments.of("a reply", put("put", TMessageType.REPLY, p -> {}), 2, "type 2 is not supported"),
+                Arguments.of("cut", Arrays.copyOf(whole, whole.length - 3), unreadable, "truncated"),
+                Arguments.of("two calls", Arrays.copyOf(whole, whole.length + 9), unreadable, "9 trailing bytes"),
                 Arguments.of("nested", put("put", TMessageType.CALL, ThriftAbuseTest::nest), unreadable, "depth"),
                 Arguments.of(
                         "a list of 2 billion",
                         put("put", TMessageType.CALL, ThriftAbuseTest::announce),
                         unreadable,
-                        "cut"),
+                        "truncated"),
                 Arguments.of(
                         "2 GiB of text",
                         put("put", TMessageType.CALL, p -> text(p, Integer.MAX_VALUE)),
                         unreadable,
-                        "cut"),
+                        "truncated"),
                 Arguments.of(
                         "text of -1", put("put", TMessageType.CALL, p -> text(p, -1)), unreadable, "Negative length"));
     }
@@ -138,8 +141,8 @@ class ThriftAbuseTest {
         new TCompactProtocol(compact).writeMessageBegin(new TMessage("get", TMessageType.CALL, 1));
         return Stream.of(
                 Arguments.of(
-                        "HTTP", "GET /readyz HTTP/1.1\r\n\r\n".getBytes(ISO_8859_1), "1195725856 bytes is no call"),
-                Arguments.of("TLS", new byte[] {0x16, 3, 1, 2, 0, 1, 0, 1}, "with TLS as this port has it?"),
+                        "HTTP", "GET /readyz HTTP/1.1\r\n\r\n".getBytes(ISO_8859_1), "1195725856 bytes is outside"),
+                Arguments.of("TLS", new byte[] {0x16, 3, 1, 2, 0, 1, 0, 1}, "same TLS setting"),
                 Arguments.of("no bytes", new byte[4], "a frame of 0 bytes"),
                 Arguments.of("4 GiB", new byte[] {-1, -1, -1, -1}, "a frame of 4294967295 bytes"),
                 Arguments.of("one byte", RawClient.frame(new byte[1]), "strict binary protocol"),

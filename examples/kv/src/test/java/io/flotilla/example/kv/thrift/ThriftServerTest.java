@@ -102,7 +102,7 @@ class ThriftServerTest {
             KeyValue.put_result put = new KeyValue.put_result();
             put.read(raw.reply().body());
             assertThat(requireNonNull(put.getFailure()).getMessage())
-                    .isEqualTo("the value is missing; it may be empty");
+                    .isEqualTo("the value is missing (an empty value is allowed)");
         }
     }
 

@@ -334,7 +334,7 @@ public final class DiskMap implements AutoCloseable {
 
     private static void requireKey(byte[] key) {
         if (key.length < 1 || key.length > MAX_KEY_BYTES) {
-            throw new IllegalArgumentException("a key has 1 to " + MAX_KEY_BYTES + " bytes, not " + key.length);
+            throw new IllegalArgumentException("a key must have 1 to " + MAX_KEY_BYTES + " bytes, not " + key.length);
         }
     }
 
@@ -355,8 +355,8 @@ public final class DiskMap implements AutoCloseable {
 
     private static byte[] readBytes(DataInputStream data, int length, int lowest, int highest) throws IOException {
         if (length < lowest || length > highest) {
-            throw new IOException(
-                    "the snapshot holds " + length + " bytes where " + lowest + " to " + highest + " belong");
+            throw new IOException("the snapshot has a field of " + length + " bytes; expected " + lowest + " to "
+                    + highest + " bytes");
         }
         byte[] bytes = new byte[length];
         data.readFully(bytes);

@@ -58,7 +58,7 @@ public final class DiskNode implements AutoCloseable {
         public Settings {
             if (!peers.containsKey(nodeId)) {
                 throw new IllegalArgumentException("node " + nodeId + " is not one of the peers "
-                        + new TreeMap<>(peers).keySet() + ": nobody knows where it listens");
+                        + new TreeMap<>(peers).keySet() + ", so its Raft address is unknown");
             }
         }
 
@@ -146,7 +146,7 @@ public final class DiskNode implements AutoCloseable {
     public void awaitLeaders() throws InterruptedException {
         for (long group : groups) {
             while (!hasLeader(group)) {
-                LOG.info("group {} waits for a leader: {}", group, host.status());
+                LOG.info("group {} is waiting for a leader: {}", group, host.status());
             }
         }
     }

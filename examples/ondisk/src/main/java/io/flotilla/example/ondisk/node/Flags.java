@@ -24,7 +24,7 @@ public final class Flags {
             String argument = arguments.get(i);
             String name = argument.replaceFirst("^--?", "").replaceFirst("(?s)=.*", "");
             if (!argument.startsWith("-") || !defaults.containsKey(name)) {
-                throw new IllegalArgumentException("\"" + argument + "\" is no flag; there are -"
+                throw new IllegalArgumentException("unknown flag \"" + argument + "\"; valid flags: -"
                         + String.join(", -", new TreeSet<>(defaults.keySet())));
             }
             if (argument.contains("=")) {

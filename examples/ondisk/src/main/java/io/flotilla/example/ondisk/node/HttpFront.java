@@ -78,7 +78,7 @@ public final class HttpFront implements AutoCloseable {
         InetSocketAddress address = new InetSocketAddress(ip, port);
         try {
             HttpFront front = new HttpFront(HttpServer.create(address, 0), routes);
-            LOG.info("listens on {}:{}", ip, front.port());
+            LOG.info("listening on {}:{}", ip, front.port());
             return front;
         } catch (IOException e) {
             throw new IOException("HTTP cannot listen on " + ip + ":" + port + ": " + e.getMessage(), e);
@@ -130,12 +130,12 @@ public final class HttpFront implements AutoCloseable {
             boolean known = routes.keySet().stream().anyMatch(each -> each.endsWith(" " + path));
             throw new HttpFailure(
                     known ? 405 : 404,
-                    method + " " + path + " is not served; there are "
+                    method + " " + path + " is not served; valid routes: "
                             + String.join(", ", new TreeSet<>(routes.keySet())));
         }
         byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
         if (body.length > MAX_BODY_BYTES) {
-            throw new HttpFailure(413, "a body has at most " + MAX_BODY_BYTES + " bytes");
+            throw new HttpFailure(413, "the body must have at most " + MAX_BODY_BYTES + " bytes");
         }
         return route.answer(HttpRequest.of(exchange.getRequestURI().getRawQuery(), body));
     }
@@ -163,7 +163,7 @@ public final class HttpFront implements AutoCloseable {
         if (failure instanceof FlotillaException) {
             return 503;
         }
-        LOG.error("a request failed in an unforeseen way", failure);
+        LOG.error("a request failed unexpectedly", failure);
         return 500;
     }
 

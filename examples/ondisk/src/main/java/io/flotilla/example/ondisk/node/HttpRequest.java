@@ -58,6 +58,6 @@ public record HttpRequest(Map<String, String> parameters, byte[] body) {
         } catch (IllegalArgumentException e) {
             // said below
         }
-        throw new HttpFailure(400, "\"" + text + "\" in the query is no percent-encoded UTF-8");
+        throw new HttpFailure(400, "\"" + text + "\" in the query is not percent-encoded UTF-8");
     }
 }

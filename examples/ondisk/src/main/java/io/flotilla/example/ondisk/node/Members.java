@@ -84,7 +84,8 @@ final class Members {
         if (!isMember(name) && !host.addresses().containsKey(name)) {
             throw new HttpFailure(
                     UNKNOWN,
-                    "<" + name + "> is unknown; there are " + host.addresses().keySet());
+                    "<" + name + "> is unknown; known nodes: "
+                            + host.addresses().keySet());
         }
         for (Membership membership : memberships()) {
             if (membership.members().values().stream()
@@ -166,7 +167,7 @@ final class Members {
     private List<Membership> memberships() {
         List<GroupInfo> infos = groups.stream().map(host::info).toList();
         if (infos.stream().anyMatch(Members::isRemoved)) {
-            throw new HttpFailure(UNAVAILABLE, "<" + ownName + "> is removed itself; ask another node");
+            throw new HttpFailure(UNAVAILABLE, "<" + ownName + "> was removed; send the request to another node");
         }
         return infos.stream().map(GroupInfo::membership).toList();
     }

@@ -61,7 +61,7 @@ public final class Program {
         try {
             server.close();
         } catch (Exception e) {
-            System.err.println("not closed in order: " + e);
+            System.err.println("shutdown failed: " + e);
         }
     }
 

@@ -1,6 +1,6 @@
 /**
- * What the programs of this module share: {@code Program} and {@code Flags} start one, {@code DiskNode} holds its replicas, {@code DiskMap}
- * is where a state machine keeps its state, {@code HttpFront} answers over HTTP.
+ * Code shared by the programs of this module: start-up ({@code Program}, {@code Flags}), replicas ({@code DiskNode}),
+ * state machine storage ({@code DiskMap}) and the HTTP server ({@code HttpFront}).
  */
 @NullMarked
 package io.flotilla.example.ondisk.node;

@@ -55,7 +55,7 @@ final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
                 add(JSON.fromJson(command, Add.class));
                 batch.result(batch.command().length());
             } catch (JsonParseException | IllegalArgumentException e) {
-                batch.result(Result.of(("no addition: " + e.getMessage()).getBytes(UTF_8)));
+                batch.result(Result.of(("invalid add command: " + e.getMessage()).getBytes(UTF_8)));
             }
         }
         counters.applied(batch.lastIndex());
@@ -63,7 +63,7 @@ final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
 
     private void add(@Nullable Add command) {
         if (command == null || command.key() == null || command.val() == null) {
-            throw new IllegalArgumentException("it needs key and val");
+            throw new IllegalArgumentException("key and val are required");
         }
         byte[] key = command.key().getBytes(UTF_8);
         byte[] before = counters.get(key); // sees what earlier commands of the batch did

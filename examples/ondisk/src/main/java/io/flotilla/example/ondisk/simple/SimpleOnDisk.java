@@ -16,9 +16,9 @@ public final class SimpleOnDisk implements AutoCloseable {
     private static final String USAGE = """
             -node N -port N [-dir ./raftdata-simpleondisk] [-ip 127.0.0.1] [-base-raft-port 34000] [-insecure false]
               -node            this node: 10000, 10001 or 10002
-              -port            of HTTP
-              -base-raft-port  node 10000 listens there for the others, 10001 one port higher, and so on
-              -insecure true   lets nodes speak plaintext when -ip is not an address of this machine alone""";
+              -port            HTTP port
+              -base-raft-port  Raft port of node 10000; node 10001 uses the next port, and so on
+              -insecure true   allows plaintext when -ip is not a loopback address""";
 
     private static final List<Long> GROUPS = List.of(234_000L, 234_100L, 234_200L);
     private static final int FIRST_NODE = 10_000;

@@ -1,4 +1,7 @@
-/** Counters on three nodes: {@code CounterMachine} shows how a state machine on disk is written, {@code SimpleOnDisk} serves it, {@code CounterClient} tries it. */
+/**
+ * Replicated counters. {@code CounterMachine} is a minimal on-disk state machine, {@code SimpleOnDisk} its server and
+ * {@code CounterClient} a sample client.
+ */
 @NullMarked
 package io.flotilla.example.ondisk.simple;
 

@@ -32,7 +32,7 @@ public final class Comparison {
             plain(all.get(1));
             raft(all.subList(2, all.size()));
             Histogram flushes = flushes(Path.of(all.get(0)));
-            row("a flush of " + FLUSHED_BYTES + " bytes, median", "11,370 µs", flushes.getValueAtPercentile(50) / 1e3);
+            row("fsync of " + FLUSHED_BYTES + " bytes, median", "11,370 µs", flushes.getValueAtPercentile(50) / 1e3);
         });
     }
 
@@ -52,7 +52,7 @@ public final class Comparison {
         }
         java.util.Arrays.sort(microseconds);
         row(
-                "plain, " + load.threads() + " × " + load.connections() + " connections: a request",
+                "plain, " + load.threads() + " × " + load.connections() + " connections: time per request",
                 microseconds(published / load.threads() / load.connections()),
                 microseconds[RUNS / 2]);
     }
@@ -71,7 +71,7 @@ public final class Comparison {
         }
         System.out.printf(
                 Locale.ROOT,
-                "| Raft, 6 connections: writes a second | 970 | %,.0f |%n",
+                "| Raft, 6 connections: writes per second | 970 | %,.0f |%n",
                 RUNS * load.total() / (ns / 1e9));
         System.out.printf(Locale.ROOT, "| errors | 0 | %d |%n", errors);
         row("a write: lowest", "663 µs", times.getMinValue() / 1e3);

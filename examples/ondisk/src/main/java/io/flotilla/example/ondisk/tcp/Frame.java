@@ -25,7 +25,8 @@ final class Frame {
         }
         long length = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN).getLong();
         if (length < 0 || length > MAX_BYTES) {
-            throw new IOException("a frame has at most " + MAX_BYTES + " bytes, not " + Long.toUnsignedString(length));
+            throw new IOException(
+                    "a frame must have at most " + MAX_BYTES + " bytes, not " + Long.toUnsignedString(length));
         }
         byte[] frame = in.readNBytes((int) length);
         if (frame.length < length) {

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 public final class PlainClient {
     private static final String USAGE = """
             [-server 127.0.0.1:25701] [-threads 1] [-connections 1] [-requests 1]
-              every thread has so many connections, and each of those sends so many requests""";
+              -connections is per thread; -requests is per connection""";
 
     private static final int DIFFERENT = 1000;
 

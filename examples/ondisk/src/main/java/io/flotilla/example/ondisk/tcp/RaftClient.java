@@ -79,7 +79,7 @@ public final class RaftClient {
         byte[] answer = Message.decode(frame).payload();
         boolean written = answer.length > 0 && answer[0] == Message.OK;
         if (!written) {
-            System.err.println("not written: " + new String(answer, UTF_8));
+            System.err.println("write failed: " + new String(answer, UTF_8));
         }
         return written;
     }

@@ -93,8 +93,8 @@ public final class RaftServer implements AutoCloseable {
                 return found;
             }
             default ->
-                throw new IllegalArgumentException(
-                        "the command \"" + request.command() + "\" is unknown; there are read, upsert and delete");
+                throw new IllegalArgumentException("the command \"" + request.command()
+                        + "\" is unknown; valid commands: read, upsert and delete");
         }
         return new byte[0];
     }

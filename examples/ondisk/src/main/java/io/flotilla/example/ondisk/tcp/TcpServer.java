@@ -45,11 +45,11 @@ final class TcpServer implements AutoCloseable {
             listening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), MAX_CONNECTIONS);
         } catch (IOException e) {
             listening.close();
-            throw new IOException("port " + port + " cannot be listened on: " + e.getMessage(), e);
+            throw new IOException("cannot listen on port " + port + ": " + e.getMessage(), e);
         }
         start("tcp-accept", this::accept);
         start("tcp-deadlines", this::closeLate);
-        LOG.info("listens on 127.0.0.1:{}", port());
+        LOG.info("listening on 127.0.0.1:{}", port());
     }
 
     int port() {
@@ -75,7 +75,7 @@ final class TcpServer implements AutoCloseable {
                 }
             } catch (IOException e) {
                 if (!listening.isClosed()) {
-                    LOG.warn("a connection was not accepted: {}", e.getMessage());
+                    LOG.warn("failed to accept a connection: {}", e.getMessage());
                 }
             }
         }
@@ -118,7 +118,9 @@ final class TcpServer implements AutoCloseable {
                     out.flush();
                 }
             } catch (IOException e) {
-                LOG.info("closed a connection: {}", isLate() ? "no whole frame in time" : e.getMessage());
+                LOG.info(
+                        "closed a connection: {}",
+                        isLate() ? "timed out waiting for a complete frame" : e.getMessage());
             } finally {
                 connections.remove(this);
             }
@@ -133,7 +135,7 @@ final class TcpServer implements AutoCloseable {
             try {
                 socket.close();
             } catch (IOException e) {
-                LOG.debug("a socket did not close: {}", e.getMessage());
+                LOG.debug("failed to close a socket: {}", e.getMessage());
             }
         }
     }

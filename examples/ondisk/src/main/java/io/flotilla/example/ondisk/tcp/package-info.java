@@ -1,6 +1,7 @@
 /**
- * A benchmark over TCP: {@code PlainServer} and {@code PlainClient} are the base line without Raft, {@code RaftServer} and {@code RaftClient} write to
- * three nodes, {@code Comparison} runs both clients and prints a table. {@code Frame} and {@code Message} are what goes over the wire.
+ * A TCP benchmark. {@code PlainServer} and {@code PlainClient} are the baseline without Raft; {@code RaftServer} and
+ * {@code RaftClient} replicate to three nodes. {@code Comparison} runs both and prints a table. {@code Frame} and
+ * {@code Message} define the wire format.
  */
 @NullMarked
 package io.flotilla.example.ondisk.tcp;

@@ -104,7 +104,7 @@ class DiskMapTest {
             assertThatThrownBy(() -> recover(cut)).isInstanceOf(IOException.class);
         }
         whole[Long.BYTES] = 0x7f;
-        assertThatThrownBy(() -> recover(whole)).hasMessageContaining("1 to 511 belong");
+        assertThatThrownBy(() -> recover(whole)).hasMessageContaining("1 to 511 bytes");
         assertThat(get("a")).isEqualTo("before");
         map.close();
         open();

@@ -34,9 +34,9 @@ class FlagsTest {
             -dir x           | -node must be given
             -node            | -node needs a value
             -node=           | -node must be given
-            -nodes 1         | "-nodes" is no flag; there are -dir, -node
-            node 1           | "node" is no flag
-            -node 1 2        | "2" is no flag
+            -nodes 1         | unknown flag "-nodes"; valid flags: -dir, -node
+            node 1           | unknown flag "node"
+            -node 1 2        | unknown flag "2"
             -node 0          | -node must be a number within 1..9, not "0"
             -node 10         | -node must be a number
             -node x          | -node must be a number

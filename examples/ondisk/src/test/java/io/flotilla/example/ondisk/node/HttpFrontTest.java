@@ -56,15 +56,15 @@ class HttpFrontTest {
             /text                          | 400 | the parameter a is missing
             /text?a=                       | 400 | the parameter a is missing
             /text?a=1&a=2                  | 400 | the parameter a is given twice
-            /text?a=%ff                    | 400 | no percent-encoded UTF-8
+            /text?a=%ff                    | 400 | not percent-encoded UTF-8
             /number?a=18446744073709551616 | 400 | a must be a number within 0..18446744073709551615
             /number?a=-1                   | 400 | a must be a number
             /number?a=%2B1                 | 400 | a must be a number
             /number?a=x                    | 400 | a must be a number
             /refused                       | 400 | no such query
             /late                          | 504 | "outcome":"unknown"
-            /length                        | 405 | GET /length is not served; there are GET /late
-            /other                         | 404 | GET /other is not served; there are GET /late""")
+            /length                        | 405 | GET /length is not served; valid routes: GET /late
+            /other                         | 404 | GET /other is not served; valid routes: GET /late""")
     void everyRequestIsAnsweredWithWhatItIs(String target, int status, String words) throws Exception {
         HttpResponse<String> answer = send("GET", target, 0);
 
@@ -79,7 +79,7 @@ class HttpFrontTest {
         HttpResponse<String> refused = send("POST", "/length", 5 * HttpFront.MAX_BODY_BYTES);
 
         assertThat(refused.statusCode()).isEqualTo(413);
-        assertThat(refused.body()).contains("a body has at most 1048576 bytes");
+        assertThat(refused.body()).contains("the body must have at most 1048576 bytes");
     }
 
     @Test

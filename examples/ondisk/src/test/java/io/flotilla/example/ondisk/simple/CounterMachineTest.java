@@ -51,9 +51,10 @@ class CounterMachineTest extends StateMachineContract {
 
             assertThat(batch.results().get(0))
                     .isEqualTo(Result.of(commands.get(0).length()));
-            assertThat(words(batch.results().stream().skip(1))).allMatch(words -> words.startsWith("no addition: "));
+            assertThat(words(batch.results().stream().skip(1)))
+                    .allMatch(words -> words.startsWith("invalid add command: "));
             assertThat(words(batch.results().stream().skip(1).limit(1)))
-                    .containsExactly("no addition: the counter would exceed 64 bits");
+                    .containsExactly("invalid add command: the counter would exceed 64 bits");
             assertThat(machine.lookup("a")).isEqualTo("18446744073709551615");
         }
     }

@@ -46,7 +46,7 @@ class PlainServerTest {
                 byte[] answer = Frame.read(in);
                 assertThat(answer).isNotNull();
                 assertThat(new String(answer == null ? new byte[0] : answer, UTF_8))
-                        .contains("14 bytes are no RaftAttribute");
+                        .contains("14 bytes are not a valid Thrift RaftAttribute");
             }
         }
     }
