@@ -67,7 +67,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
     }
 
     @Override
-    public KvSnapshot prepareSnapshot() throws KvStoreException {
+    public KvSnapshot prepareSnapshot() throws KvStoreException, StorageFullException {
         KvSnapshot snapshot = store.prepareSnapshot(groupId);
         prepared.add(snapshot);
         return snapshot;

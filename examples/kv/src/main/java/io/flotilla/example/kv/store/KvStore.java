@@ -258,8 +258,8 @@ public final class KvStore implements AutoCloseable {
     }
 
     /** A handle on a group's present state, all of it on disk. No update of the group runs meanwhile. */
-    KvSnapshot prepareSnapshot(long groupId) throws KvStoreException {
-        flush();
+    KvSnapshot prepareSnapshot(long groupId) throws KvStoreException, StorageFullException {
+        sync();
         closing.readLock().lock();
         try {
             requireOpen();

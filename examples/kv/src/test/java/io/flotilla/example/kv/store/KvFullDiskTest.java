@@ -10,6 +10,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.testkit.CommandList;
 import io.flotilla.statemachine.testkit.SmallDisk;
+import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Constructor;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -161,6 +162,20 @@ class KvFullDiskTest {
             Awaitility.await().until(() -> !environment.isFull(failure(EIO)));
         } finally {
             environment.close();
+        }
+    }
+
+    @Test
+    void snapshotOnAFullDiskCanBeRetried() throws Exception {
+        try (KvStore store = KvStore.open(disk.path().resolve("kv"), "test")) {
+            KvStateMachine machine = new KvStateMachine(store, 1);
+            Path filler = disk.fill(VALUE_BYTES);
+            write(store, 1, 3);
+            assertThatThrownBy(machine::prepareSnapshot).isInstanceOf(StorageFullException.class);
+            Files.delete(filler);
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            machine.saveSnapshot(machine.prepareSnapshot(), out, () -> false);
+            assertThat(out.size()).isGreaterThan(3 * VALUE_BYTES);
         }
     }
 
