@@ -7,13 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The Python client that the README shows is the one that {@link ThriftClusterTest} runs. */
+/** The Python client that docs/api.md shows is the one that {@link ThriftClusterTest} runs. */
 class ReadmeTest {
     @Test
-    void readmeShowsTheClientThatIsTried() throws IOException {
+    void apiPageShowsTheTestedClient() throws IOException {
         Path module = Path.of(System.getProperty("project.basedir", "."));
         String client = Files.readString(module.resolve("src/main/python/client.py"));
-        String readme = Files.readString(module.resolve("../../README.md"));
+        String readme = Files.readString(module.resolve("docs/api.md"));
 
         assertThat(client).contains("from flotilla_kv import KeyValue");
         assertThat(readme).contains("```python\n" + client + "```");
