@@ -44,10 +44,7 @@ public final class HttpServer implements AutoCloseable {
     public static HttpServer start(InetSocketAddress address, int threads, HttpLimits limits, KvService service)
             throws IOException {
         return new HttpServer(
-                limits,
-                service,
-                greeter -> Listener.start(
-                        "HTTP", address, threads, limits.connections(), Listener.Crowding.CLOSES_IDLE, greeter));
+                limits, service, greeter -> Listener.start("HTTP", address, threads, limits.connections(), greeter));
     }
 
     /**
@@ -59,10 +56,7 @@ public final class HttpServer implements AutoCloseable {
             InetSocketAddress address, ServerBootstrap server, HttpLimits limits, KvService service)
             throws IOException {
         return new HttpServer(
-                limits,
-                service,
-                greeter -> Listener.start(
-                        "HTTP", address, server, limits.connections(), Listener.Crowding.CLOSES_IDLE, greeter));
+                limits, service, greeter -> Listener.start("HTTP", address, server, limits.connections(), greeter));
     }
 
     /** The port that is really listened on. */

@@ -106,6 +106,12 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
         });
     }
 
+    /** Drops a request that must not be answered, and reads the next one. */
+    protected final void skip(ChannelHandlerContext ctx) {
+        serving = true;
+        ctx.executor().execute(() -> next(ctx)); // not inline: many queued requests would overflow the stack
+    }
+
     /** Writes an answer and ends the connection: no more is sent, and what still comes is thrown away for a while. */
     protected final void answerLast(ChannelHandlerContext ctx, Object answer) {
         ending = true;

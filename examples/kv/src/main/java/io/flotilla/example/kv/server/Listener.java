@@ -35,7 +35,6 @@ public final class Listener implements AutoCloseable {
 
     private final String protocol;
     private final int maxConnections;
-    private final Crowding crowding;
     private final Greeter greeter;
     /** Its own loops; null when they are somebody else's. */
     private final @Nullable EventLoopGroup group;
@@ -43,14 +42,6 @@ public final class Listener implements AutoCloseable {
     private final AtomicInteger connections = new AtomicInteger();
     private final ChannelGroup open = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
     private final Channel listener;
-
-    /** What becomes of a client that is one too many. */
-    public enum Crowding {
-        /** The connection that is idle longest is closed for it, and it is told so only where none is. */
-        CLOSES_IDLE,
-        /** It is told so. */
-        REFUSES
-    }
 
     /** What is served. */
     @FunctionalInterface
@@ -69,10 +60,9 @@ public final class Listener implements AutoCloseable {
             ServerBootstrap server,
             @Nullable EventLoopGroup group,
             int maxConnections,
-            Crowding crowding,
             Greeter greeter)
             throws IOException {
-        this.crowding = crowding;
+
         this.protocol = protocol;
         this.maxConnections = maxConnections;
         this.greeter = greeter;
@@ -86,22 +76,17 @@ public final class Listener implements AutoCloseable {
      * @param protocol its name, for people
      * @param address where; port 0 for any
      * @param threads event loops, at least 1
-     * @param maxConnections open at once
+     * @param maxConnections open at once; beyond this the longest-idle one is closed, or the new one if none is idle
      * @throws IOException if the address cannot be bound; the message names it
      */
     public static Listener start(
-            String protocol,
-            InetSocketAddress address,
-            int threads,
-            int maxConnections,
-            Crowding crowding,
-            Greeter greeter)
+            String protocol, InetSocketAddress address, int threads, int maxConnections, Greeter greeter)
             throws IOException {
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(
                 threads, new DefaultThreadFactory(protocol.toLowerCase(Locale.ROOT), true), NioIoHandler.newFactory());
         ServerBootstrap server = new ServerBootstrap().group(group).channel(NioServerSocketChannel.class);
         try {
-            return new Listener(protocol, address, server, group, maxConnections, crowding, greeter);
+            return new Listener(protocol, address, server, group, maxConnections, greeter);
         } catch (IOException e) {
             group.shutdownGracefully(0, 0, TimeUnit.MILLISECONDS);
             throw e;
@@ -114,14 +99,9 @@ public final class Listener implements AutoCloseable {
      * @param server has its loops and its kind of channel, and nothing else
      */
     public static Listener start(
-            String protocol,
-            InetSocketAddress address,
-            ServerBootstrap server,
-            int maxConnections,
-            Crowding crowding,
-            Greeter greeter)
+            String protocol, InetSocketAddress address, ServerBootstrap server, int maxConnections, Greeter greeter)
             throws IOException {
-        return new Listener(protocol, address, server, null, maxConnections, crowding, greeter);
+        return new Listener(protocol, address, server, null, maxConnections, greeter);
     }
 
     /** The port that is really listened on. */
@@ -214,7 +194,7 @@ public final class Listener implements AutoCloseable {
             channel.close(); // not even those that are told to go away may be any number
             return;
         }
-        greeter.greet(channel.pipeline(), count > maxConnections && !(crowding == Crowding.CLOSES_IDLE && makeRoom()));
+        greeter.greet(channel.pipeline(), count > maxConnections && !makeRoom());
         open.add(channel);
     }
 }

@@ -101,7 +101,9 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
             return;
         }
         long leftNs = deadlineNs - System.nanoTime();
-        if (leftNs > 0) {
+        if (state == State.IDLE && patience.idleMs() == Patience.UNLIMITED) {
+            arm(ctx, patience.requestMs());
+        } else if (leftNs > 0) {
             // a request that begins meanwhile has its own, shorter deadline
             arm(ctx, Math.min(patience.requestMs(), TimeUnit.NANOSECONDS.toMillis(leftNs) + 1));
         } else if (state == State.RECEIVING) {

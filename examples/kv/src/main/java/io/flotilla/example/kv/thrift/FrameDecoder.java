@@ -4,7 +4,12 @@ import io.flotilla.transport.DirectMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.apache.thrift.protocol.TMessage;
+import org.apache.thrift.protocol.TMessageType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Cuts what a client sends into frames: four bytes of length, big-endian, then a message, which goes on as {@code byte[]}. A length that
@@ -13,6 +18,11 @@ import java.util.List;
  */
 final class FrameDecoder extends ByteToMessageDecoder {
     private static final int LENGTH_BYTES = 4;
+    private static final int STRICT_VERSION = 0x8001;
+    /** Bytes from the start of a frame to the method name: frame length, version and type, name length. */
+    private static final int NAME_OFFSET = 12;
+
+    private static final int MAX_NAME_BYTES = 256;
 
     private final int maxBytes;
     private final DirectMemory.Share memory;
@@ -22,10 +32,10 @@ final class FrameDecoder extends ByteToMessageDecoder {
     private boolean lost;
 
     /** What stood where the length of a frame should. */
-    record BadLength(int length) {}
+    record BadLength(int length, TMessage call) {}
 
     /** Stands for a frame that was thrown away. */
-    record NoMemory() {}
+    record NoMemory(TMessage call) {}
 
     FrameDecoder(int maxBytes, DirectMemory.Share memory) {
         this.maxBytes = maxBytes;
@@ -43,9 +53,13 @@ final class FrameDecoder extends ByteToMessageDecoder {
         }
         int length = in.getInt(in.readerIndex());
         if (length < 1 || length > maxBytes) {
+            TMessage call = length < 1 ? new TMessage() : header(in);
+            if (call == null) {
+                return; // the error has to carry the method name and sequence id
+            }
             lost = true;
             in.skipBytes(in.readableBytes());
-            out.add(new BadLength(length));
+            out.add(new BadLength(length, call));
         } else if (in.readableBytes() >= LENGTH_BYTES + length) {
             release();
             byte[] frame = new byte[length];
@@ -54,16 +68,45 @@ final class FrameDecoder extends ByteToMessageDecoder {
         } else if (memory.take(in.readableBytes() - heldBytes)) {
             heldBytes = in.readableBytes();
         } else {
+            TMessage call = header(in);
             lost = true;
             release();
             in.skipBytes(in.readableBytes());
-            out.add(new NoMemory());
+            out.add(new NoMemory(call == null ? new TMessage() : call));
         }
     }
 
     @Override
     protected void handlerRemoved0(ChannelHandlerContext ctx) {
         release();
+    }
+
+    /** True if the frame holds a oneway message, whose sender reads no reply. */
+    static boolean isOneway(byte[] frame) {
+        return frame.length >= Integer.BYTES
+                && ByteBuffer.wrap(frame).getChar() == STRICT_VERSION
+                && frame[3] == TMessageType.ONEWAY;
+    }
+
+    /** Peeks at the message header of the next frame. Returns null if it is incomplete, an empty one if invalid. */
+    private static @Nullable TMessage header(ByteBuf in) {
+        ByteBuf frame = in.slice();
+        if (frame.isReadable(LENGTH_BYTES + Short.BYTES) && frame.getUnsignedShort(LENGTH_BYTES) != STRICT_VERSION) {
+            return new TMessage();
+        }
+        if (!frame.isReadable(NAME_OFFSET)) {
+            return null;
+        }
+        byte type = (byte) frame.skipBytes(LENGTH_BYTES).readInt();
+        int nameBytes = frame.readInt();
+        if (nameBytes < 0 || nameBytes > MAX_NAME_BYTES) {
+            return new TMessage();
+        }
+        if (!frame.isReadable(nameBytes + Integer.BYTES)) {
+            return null;
+        }
+        String name = frame.readCharSequence(nameBytes, StandardCharsets.UTF_8).toString();
+        return new TMessage(name, type, frame.readInt());
     }
 
     private void release() {

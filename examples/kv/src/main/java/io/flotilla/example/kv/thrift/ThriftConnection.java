@@ -3,8 +3,11 @@ package io.flotilla.example.kv.thrift;
 import io.flotilla.example.kv.server.Conversation;
 import io.flotilla.example.kv.server.SenderWatch;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import org.apache.thrift.TApplicationException;
+import org.apache.thrift.protocol.TMessage;
+import org.apache.thrift.protocol.TMessageType;
 
 /** One client: has its calls answered one after the other, however many it sends ahead. Owned by the connection's event loop. */
 final class ThriftConnection extends Conversation {
@@ -23,13 +26,16 @@ final class ThriftConnection extends Conversation {
     @Override
     protected void received(ChannelHandlerContext ctx, Object message) {
         if (message instanceof FrameDecoder.BadLength bad) {
-            answerLast(ctx, refusal(bad.length()));
+            answerLast(ctx, refusal(bad.length(), bad.call()));
             return;
         }
-        if (message instanceof FrameDecoder.NoMemory) {
+        if (message instanceof FrameDecoder.NoMemory dropped) {
             String busy = "the node has no memory left for this call and did not execute it; try again";
-            answerLast(
-                    ctx, Reply.last(TApplicationException.INTERNAL_ERROR, busy).frame());
+            answerLast(ctx, error(dropped.call(), TApplicationException.INTERNAL_ERROR, busy));
+            return;
+        }
+        if (FrameDecoder.isOneway((byte[]) message)) {
+            skip(ctx); // the service has no oneway methods
             return;
         }
         serve(ctx, calls.answer((byte[]) message), reply -> {
@@ -48,7 +54,7 @@ final class ThriftConnection extends Conversation {
                 ctx, Reply.last(TApplicationException.PROTOCOL_ERROR, message).frame());
     }
 
-    private ByteBuf refusal(int length) {
+    private ByteBuf refusal(int length, TMessage call) {
         if (length >>> Short.SIZE == UNFRAMED) {
             String message = "this port requires the framed transport; wrap the socket in TFramedTransport";
             return Reply.last(TApplicationException.INVALID_TRANSFORM, message).bare();
@@ -57,6 +63,12 @@ final class ThriftConnection extends Conversation {
                 + " bytes is outside the allowed range of 1 to " + limits.frameBytes()
                 + "; check the size of the value, and that the client uses the framed transport and the "
                 + "same TLS setting as this port";
-        return Reply.last(TApplicationException.PROTOCOL_ERROR, message).frame();
+        return error(call, TApplicationException.PROTOCOL_ERROR, message);
+    }
+
+    private static ByteBuf error(TMessage call, int type, String message) {
+        return call.type == TMessageType.ONEWAY
+                ? Unpooled.EMPTY_BUFFER
+                : Reply.refusal(call, type, message).frame();
     }
 }

@@ -27,8 +27,7 @@ public final class ThriftServer implements AutoCloseable {
         this.calls = new Calls(service, limits);
         this.limits = limits;
         this.tls = tls;
-        this.listener = Listener.start(
-                "Thrift", address, threads, limits.connections(), Listener.Crowding.REFUSES, this::greet);
+        this.listener = Listener.start("Thrift", address, threads, limits.connections(), this::greet);
     }
 
     /**

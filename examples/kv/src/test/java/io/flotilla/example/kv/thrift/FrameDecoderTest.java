@@ -7,6 +7,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.thrift.protocol.TMessage;
+import org.apache.thrift.protocol.TMessageType;
 import org.junit.jupiter.api.Test;
 
 /** A call that is gathered holds memory of the node, and no more than there is. */
@@ -32,6 +34,16 @@ class FrameDecoderTest {
     }
 
     @Test
+    void oversizedCallIsIdentifiedWhenItsHeaderArrivesInPieces() throws Exception {
+        TMessage call = new TMessage("put", TMessageType.CALL, 77);
+        channel.writeInbound(Unpooled.buffer().writeInt(FRAME_BYTES + 1));
+        for (byte each : RawClient.message(protocol -> protocol.writeMessageBegin(call))) {
+            channel.writeInbound(Unpooled.buffer().writeByte(each));
+        }
+        assertThat(channel.<Object>readInbound()).isEqualTo(new FrameDecoder.BadLength(FRAME_BYTES + 1, call));
+    }
+
+    @Test
     void withoutMemoryACallIsRefused() {
         List<DirectMemory.Share> others = new ArrayList<>();
         try {
@@ -42,7 +54,7 @@ class FrameDecoderTest {
                 others.add(other);
             }
             channel.writeInbound(Unpooled.buffer().writeInt(FRAME_BYTES).writeZero(FRAME_BYTES / 2));
-            assertThat(channel.<Object>readInbound()).isEqualTo(new FrameDecoder.NoMemory());
+            assertThat(channel.<Object>readInbound()).isInstanceOf(FrameDecoder.NoMemory.class);
             assertThat(mine.heldBytes()).isZero();
         } finally {
             others.forEach(other -> other.give(other.heldBytes()));

@@ -30,6 +30,7 @@ import org.apache.thrift.protocol.TProtocol;
 import org.apache.thrift.protocol.TType;
 import org.apache.thrift.transport.TMemoryBuffer;
 import org.apache.thrift.transport.TSocket;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,7 +78,6 @@ class ThriftAbuseTest {
                         put("x".repeat(9999), TMessageType.CALL, p -> {}),
                         1,
                         "xxx…\"; valid methods: get"),
-                Arguments.of("one way", put("put", TMessageType.ONEWAY, p -> {}), 2, "type 4 is not supported"),
                 Arguments.of("a reply", put("put", TMessageType.REPLY, p -> {}), 2, "type 2 is not supported"),
                 Arguments.of("cut", Arrays.copyOf(whole, whole.length - 3), unreadable, "truncated"),
                 Arguments.of("two calls", Arrays.copyOf(whole, whole.length + 9), unreadable, "9 trailing bytes"),
@@ -251,14 +251,64 @@ class ThriftAbuseTest {
     @Test
     void stockClientThatIsOneTooManyIsToldSo() throws Exception {
         int port = start(LIMITS.withConnections(1));
+        service.heldKey = "k";
         try (StockClient first = new StockClient(port)) {
-            first.store.get(ByteBuffer.wrap(KEY), true);
+            first.store.send_get(ByteBuffer.wrap(KEY), true);
+            Awaitility.await().until(() -> service.held.get() == 1);
             try (StockClient second = new StockClient(port)) {
                 assertThat(catchThrowable(() -> second.store.get(ByteBuffer.wrap(KEY), true)))
                         .isInstanceOf(TApplicationException.class)
                         .hasMessageContaining("all 1 connections are in use");
             }
-            first.store.get(ByteBuffer.wrap(KEY), true);
+            service.release.complete(null);
+            first.store.recv_get();
+        }
+    }
+
+    @Test
+    void idleConnectionIsClosedWhenSlotsRunOut() throws Exception {
+        int port = start(LIMITS.withConnections(1));
+        try (RawClient idle = new RawClient(port)) {
+            idle.call("get", 1, new KeyValue.get_args(ByteBuffer.wrap(KEY), true));
+            idle.reply();
+            assertAlive(port);
+            assertThat(idle.ended()).isTrue();
+        }
+    }
+
+    @Test
+    void idleConnectionHasNoTimeout() throws Exception {
+        assertThat(LIMITS.patience().idleMs()).isEqualTo(Patience.UNLIMITED);
+        int port = start(LIMITS.withPatience(new Patience(300, Patience.UNLIMITED, 300)));
+        try (StockClient idle = new StockClient(port);
+                RawClient slow = new RawClient(port)) {
+            slow.send(new byte[1]);
+            assertError(slow.reply(), TApplicationException.PROTOCOL_ERROR, "within 300 ms"); // the timers have fired
+            assertThat(idle.store.get(ByteBuffer.wrap(KEY), true).isSetValue()).isFalse();
+        }
+    }
+
+    @Test
+    void onewayMessagesGetNoReplyAndHaveNoEffect() throws Exception {
+        try (RawClient client = new RawClient(start(LIMITS))) {
+            for (int i = 0; i < 2_000; i++) {
+                client.send(RawClient.frame(put(i % 2 == 0 ? "put" : "unknown", TMessageType.ONEWAY, p -> {})));
+            }
+            client.call("get", 6, new KeyValue.get_args(ByteBuffer.wrap(KEY), true));
+            assertThat(client.reply().head()).isEqualTo(new TMessage("get", TMessageType.REPLY, 6));
+            client.send(RawClient.frame(Arrays.copyOf(put("put", TMessageType.ONEWAY, p -> {}), 2_000_000)));
+            assertThat(client.ended()).isTrue();
+        }
+        assertThat(service.index).hasValue(0);
+    }
+
+    @Test
+    void oversizedCallIsRefusedWithItsNameAndSequenceId() throws Exception {
+        try (RawClient client = new RawClient(start(LIMITS))) {
+            client.call("put", 9, new KeyValue.put_args(ByteBuffer.wrap(KEY), ByteBuffer.allocate(2_000_000)));
+            RawClient.Reply reply = client.reply();
+            assertThat(reply.head()).isEqualTo(new TMessage("put", TMessageType.EXCEPTION, 9));
+            assertError(reply, TApplicationException.PROTOCOL_ERROR, "outside the allowed range");
         }
     }
 

@@ -45,6 +45,9 @@ class ThriftFuzzTest {
         channel.checkException();
         for (ByteBuf out = channel.readOutbound(); out != null; out = channel.readOutbound()) {
             byte[] bytes = ByteBufUtil.getBytes(out);
+            if (bytes.length == 0) {
+                continue; // an oversized oneway message closes the connection without a reply
+            }
             boolean framed = out.getInt(0) == bytes.length - 4;
             out.release();
             int start = framed ? 4 : 0;
