@@ -6,7 +6,19 @@ import java.io.IOException;
 final class JoinException extends IOException {
     private static final long serialVersionUID = 1;
 
+    private final boolean retryable;
+
     JoinException(String message) {
+        this(message, false);
+    }
+
+    JoinException(String message, boolean retryable) {
         super(message);
+        this.retryable = retryable;
+    }
+
+    /** True if the member is unreachable or still starting. */
+    boolean isRetryable() {
+        return retryable;
     }
 }

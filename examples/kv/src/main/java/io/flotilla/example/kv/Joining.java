@@ -3,10 +3,12 @@ package io.flotilla.example.kv;
 import io.flotilla.example.kv.members.Deployment;
 import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -43,12 +45,13 @@ final class Joining implements AutoCloseable {
     }
 
     /**
-     * Fills in what a host does not know that was told only whom to ask.
+     * Completes the settings of a new host with those of the cluster.
      *
-     * @throws JoinException if nobody answers there, or what this host was told about itself does not fit
+     * @param timeout how long to retry while the member is unreachable or still starting
+     * @throws JoinException on timeout, or if this host's settings conflict with the cluster's
      */
-    static KvConfig introduce(KvConfig config, HostPort asked) throws JoinException {
-        Deployment found = new MemberClient(asked).deployment();
+    static KvConfig introduce(KvConfig config, HostPort asked, Duration timeout) throws JoinException {
+        Deployment found = awaitDeployment(asked, timeout);
         if (!config.deployment().equals(KvConfig.ANY_DEPLOYMENT)
                 && !config.deployment().equals(found.deployment())) {
             throw new JoinException("the deployment at " + asked + " is \"" + found.deployment()
@@ -74,6 +77,46 @@ final class Joining implements AutoCloseable {
         }
         hosts.put(config.hostId(), config.address());
         return config.introduced(found.deployment(), hosts, found.groups());
+    }
+
+    private static Deployment awaitDeployment(HostPort asked, Duration timeout) throws JoinException {
+        MemberClient member = new MemberClient(asked);
+        long startNs = System.nanoTime();
+        for (boolean first = true; ; first = false) {
+            try {
+                return member.deployment();
+            } catch (JoinException e) {
+                if (!e.isRetryable() || System.nanoTime() - startNs >= timeout.toNanos()) {
+                    throw e;
+                }
+                if (first) {
+                    LOG.warn("{}; retrying for up to {} s", e.getMessage(), timeout.toSeconds());
+                }
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MS)); // an interrupt fails the next request
+        }
+    }
+
+    /**
+     * Checks {@code --join} on a host that joined at an earlier start. An unreachable member is only logged, so that a
+     * whole cluster can restart with its original command lines.
+     *
+     * @throws JoinException if this host is not a member of the cluster at {@code asked}
+     */
+    static void verify(KvConfig config, HostPort asked) throws JoinException {
+        Deployment found;
+        try {
+            found = new MemberClient(asked).deployment();
+        } catch (JoinException e) {
+            LOG.warn("restarting in the cluster recorded in data.dir; cannot verify --join: {}", e.getMessage());
+            return;
+        }
+        if (!found.deployment().equals(config.deployment()) || found.host(config.hostId()) == null) {
+            throw new JoinException("host " + config.hostId() + " is not a member of the cluster at " + asked
+                    + ": it was removed, or data.dir " + config.dataDir()
+                    + " belongs to another cluster. Use an empty data.dir to join, or omit --join");
+        }
+        LOG.info("host {} has already joined; restarting in the cluster recorded in data.dir", config.hostId());
     }
 
     private static HostPort parse(Deployment.Host host, HostPort asked) throws JoinException {

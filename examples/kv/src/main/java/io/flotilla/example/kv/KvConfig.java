@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param deployment cluster name, the same on every node
  * @param members Raft address of each host; identical on all initial members, whose replica ids follow the name order
  * @param isFounder true for an initial member, false for a host that joins
- * @param join HTTP address of the member to join through; null if no join request is needed
+ * @param join HTTP address of the member to join through; null if not given
+ * @param hasJoined true if a cluster accepted this host at an earlier start, so no join request is sent
  * @param groups number of Raft groups, fixed at bootstrap
  * @param dataDir data directory
  * @param httpPort HTTP port on the interface of {@code listen}; 0 for any free port
@@ -31,6 +32,7 @@ record KvConfig(
         SortedMap<String, HostPort> members,
         boolean isFounder,
         @Nullable HostPort join,
+        boolean hasJoined,
         int groups,
         Path dataDir,
         int httpPort,
@@ -66,6 +68,7 @@ record KvConfig(
                 hosts,
                 isFounder,
                 join,
+                hasJoined,
                 groupCount,
                 dataDir,
                 httpPort,

@@ -66,32 +66,53 @@ final class KvConfigReader {
 
     private final List<String> problems = new ArrayList<>();
     private final Settings settings;
-    private boolean joins = true;
+    private final @Nullable Path dataDir;
+    private boolean hasJoined;
     /** Members are those of the record: of them this host may say itself where it is now. */
     private boolean isRecorded;
 
     private KvConfigReader(List<String> arguments) {
         settings = new Settings(arguments, KNOWN, problems);
+        String given = settings.get("data.dir");
+        dataDir = given == null ? null : path("data.dir", given);
         takeRecord();
     }
 
-    /** What a node was started with before need not be given again. With members it is all given: the record is not asked. */
+    /** Fills in omitted settings from the last start, unless {@code members} is given. */
     private void takeRecord() {
-        String given = settings.get("data.dir");
-        Path dataDir = given == null || settings.get("members") != null ? null : path("data.dir", given);
+
         if (dataDir == null) {
             return;
         }
         try {
             Map<String, String> recorded = NodeRecord.read(dataDir);
+            checkOrigin(dataDir, recorded);
+            if (settings.get("members") != null) {
+                return;
+            }
             if (settings.get("tls.ca") != null) {
                 recorded.remove("insecure");
             }
             settings.addMissing(recorded);
             isRecorded = !recorded.isEmpty();
-            joins = recorded.isEmpty() || recorded.containsKey("join"); // one that was taken in never asks again
+            hasJoined = recorded.containsKey(NodeRecord.OTHERS) && !recorded.containsKey("join");
         } catch (IOException e) {
             problems.add("cannot read the settings recorded in data.dir: " + e.getMessage());
+        }
+    }
+
+    /** Refuses {@code join} on a directory that bootstrapped a cluster, and {@code members} on one that joined. */
+    private void checkOrigin(Path dataDir, Map<String, String> recorded) {
+        // The first release kept no record, and its nodes were all initial members.
+        boolean bootstrapped =
+                recorded.containsKey("members") || (recorded.isEmpty() && Files.isDirectory(dataDir.resolve("kv")));
+        if (bootstrapped && settings.get("join") != null) {
+            problems.add("join cannot be used: data.dir " + dataDir + " was bootstrapped with --members. Omit --join to"
+                    + " restart in that cluster, or use an empty data.dir to join " + settings.get("join"));
+        }
+        if (recorded.containsKey(NodeRecord.OTHERS) && settings.get("members") != null) {
+            problems.add("members cannot be used: data.dir " + dataDir + " was created with --join. Omit --members to"
+                    + " restart in that cluster, or use an empty data.dir to bootstrap a new one");
         }
     }
 
@@ -107,7 +128,7 @@ final class KvConfigReader {
         String hostId = name("host.id", settings.require("host.id"));
         String deployment = settings.get("deployment");
         boolean isFounder = settings.get("members") != null;
-        HostPort join = joins ? join() : null;
+        HostPort join = join();
         SortedMap<String, HostPort> members = members(hosts());
         HostPort address = isFounder ? address(hostId, members) : ownAddress(hostId, members);
         String apart = settings.get("host.listen");
@@ -131,7 +152,7 @@ final class KvConfigReader {
         int groups = settings.number("groups", 1, MAX_GROUPS, join == null ? 3 : KvConfig.ANY_GROUPS);
         int threads = settings.number("threads", 1, MAX_THREADS, 2);
         int bodyBytes = settings.number("http.max.body.bytes", 1, MAX_BODY_BYTES, 3 * 1024 * 1024 + 4 * 1024);
-        Path dataDir = path("data.dir", settings.require("data.dir"));
+        settings.require("data.dir");
         String unnamed = join == null ? "flotilla-kv" : KvConfig.ANY_DEPLOYMENT;
         String deploymentName = deployment == null ? unnamed : name("deployment", deployment);
         if (!problems.isEmpty() || address == null || listen == null || dataDir == null) {
@@ -145,6 +166,7 @@ final class KvConfigReader {
                 members,
                 isFounder,
                 join,
+                hasJoined,
                 groups,
                 dataDir.toAbsolutePath().normalize(),
                 httpPort,
@@ -157,7 +179,7 @@ final class KvConfigReader {
 
     private @Nullable HostPort join() {
         String text = settings.get("join");
-        if (text != null && settings.get("members") != null) {
+        if (text != null && settings.get("members") != null && !isRecorded) {
             problems.add("members and join are both given; use members to bootstrap a new cluster, or join to "
                     + "enter an existing one");
         }

@@ -12,6 +12,7 @@ import io.flotilla.example.kv.thrift.ThriftLimits;
 import io.flotilla.example.kv.thrift.ThriftServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -31,6 +32,7 @@ public final class KvNode implements AutoCloseable {
     /** With no more than these, HTTP shares the engine's event loop: to hand a request to another thread costs more than to serve it. */
     private static final int FEW_PROCESSORS = 3;
 
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
     private static final int EXIT_START = 1;
     private static final int EXIT_SETTINGS = 2;
 
@@ -42,9 +44,13 @@ public final class KvNode implements AutoCloseable {
     /** Null unless it is asked for. */
     private final @Nullable ThriftServer thrift;
 
-    private KvNode(KvConfig given) throws KvStoreException, IOException {
+    private KvNode(KvConfig given, Duration joinTimeout) throws KvStoreException, IOException {
         HostPort join = given.join();
-        KvConfig config = join != null && given.isStranger() ? Joining.introduce(given, join) : given;
+        if (join != null && given.hasJoined()) {
+            Joining.verify(given, join);
+            join = null;
+        }
+        KvConfig config = join != null && given.isStranger() ? Joining.introduce(given, join, joinTimeout) : given;
         try {
             NodeTransport transport = new NodeTransport(HostWiring.transport(config));
             NodeHost host = opened(NodeHost.open(HostWiring.host(config, transport)));
@@ -138,7 +144,12 @@ public final class KvNode implements AutoCloseable {
      * @throws IOException if HTTP or Thrift cannot listen
      */
     static KvNode start(KvConfig config) throws KvStoreException, IOException {
-        return new KvNode(config);
+        return start(config, JOIN_TIMEOUT);
+    }
+
+    /** As {@link #start(KvConfig)}, waiting at most {@code joinTimeout} for the {@code --join} target to come up. */
+    static KvNode start(KvConfig config, Duration joinTimeout) throws KvStoreException, IOException {
+        return new KvNode(config, joinTimeout);
     }
 
     /** The port that HTTP is served on. */

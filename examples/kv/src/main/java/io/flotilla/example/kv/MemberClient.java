@@ -32,7 +32,8 @@ final class MemberClient {
     Deployment deployment() throws JoinException {
         HttpResponse<String> answer = send("GET", "/raft/members");
         if (answer.statusCode() == 503) {
-            throw new JoinException("the node at " + member + " cannot list the cluster's members: " + answer.body());
+            throw new JoinException(
+                    "the node at " + member + " cannot list the cluster's members: " + answer.body(), true);
         }
         try {
             return Deployment.read(answer.body());
@@ -73,8 +74,10 @@ final class MemberClient {
             return http.send(request, HttpResponse.BodyHandlers.ofString(UTF_8));
         } catch (IOException | IllegalArgumentException e) {
             String why = e instanceof ConnectException ? "connection failed" : String.valueOf(e.getMessage());
-            throw new JoinException("no HTTP response from " + member + " (" + why
-                    + "); --join needs the HTTP address of a running member (its http.port, not its Raft port)");
+            throw new JoinException(
+                    "no HTTP response from " + member + " (" + why
+                            + "); --join needs the HTTP address of a running member (its http.port, not its Raft port)",
+                    true);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new JoinException("interrupted while waiting for " + member + " to respond");

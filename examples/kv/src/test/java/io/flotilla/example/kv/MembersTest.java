@@ -9,12 +9,14 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.FutureTask;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -130,6 +132,59 @@ class MembersTest {
     }
 
     @Test
+    void joinIsRefusedOnABootstrappedDirectory() throws Exception {
+        found(1);
+        stop("n1");
+        String[] join = {"--join=" + addressOf(2), "--host.address=" + addressOf(1)};
+        assertThatThrownBy(() -> start("n1", join)).hasMessageContainingAll("join cannot be used", "empty data.dir");
+        Files.delete(directory.resolve("n1/node.properties")); // as written by the first release
+        assertThatThrownBy(() -> start("n1", join)).hasMessageContaining("join cannot be used");
+    }
+
+    @Test
+    void joinedNodeRestartsOnlyInItsOwnCluster() throws Exception {
+        found(1);
+        String[] join = {"--join=" + httpOf("n1"), "--host.address=" + addressOf(2)};
+        start("n2", join);
+        awaitReady("n2");
+        Awaitility.await().atMost(PATIENCE).until(() -> config("n2", "n2").hasJoined());
+        stop("n2");
+        start("n3", "--members=n3=" + addressOf(3));
+        awaitReady("n3");
+        assertThatThrownBy(() -> start("n2", "--join=" + httpOf("n3")))
+                .hasMessageContaining("n2 is not a member of the cluster at");
+        assertThatThrownBy(() -> start("n2", "--members=n2=" + addressOf(2)))
+                .hasMessageContaining("members cannot be used");
+        start("n2", join);
+        awaitReady("n2");
+
+        stop("n2");
+        stop("n1");
+        start("n2", join);
+        start("n1");
+        awaitReady("n2");
+    }
+
+    @Test
+    void joinWaitsForItsTargetToStart() throws Exception {
+        KvConfig joining = config("n2", "n2", "--join=" + addressOf(6), "--host.address=" + addressOf(2));
+        FutureTask<KvNode> second = new FutureTask<>(() -> KvNode.start(joining));
+        Thread starter = new Thread(second, "start-n2");
+        starter.start();
+        Awaitility.await("the pause after a failed attempt")
+                .atMost(PATIENCE)
+                .until(() -> starter.getState() == Thread.State.TIMED_WAITING);
+        List<String> first = List.of(
+                "--host.id=n1",
+                "--members=" + founders(1),
+                "--http.port=" + ports.get(5),
+                "--data.dir=" + directory.resolve("n1"));
+        nodes.put("n1", KvNode.start(KvConfigReader.read(first)));
+        nodes.put("n2", second.get());
+        awaitReady("n2");
+    }
+
+    @Test
     void whatContradictsTheMembersIsRefusedInWords() throws Exception {
         found(1);
 
@@ -153,7 +208,8 @@ class MembersTest {
     }
 
     private void assertRefused(String id, String words, String... settings) {
-        assertThatThrownBy(() -> KvNode.start(config(id, "refused", settings)).close())
+        assertThatThrownBy(() -> KvNode.start(config(id, "refused", settings), Duration.ZERO)
+                        .close())
                 .isInstanceOf(JoinException.class)
                 .hasMessageContaining(words);
         assertThat(directory.resolve("refused")).doesNotExist();
