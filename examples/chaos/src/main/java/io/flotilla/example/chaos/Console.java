@@ -1,6 +1,6 @@
 package io.flotilla.example.chaos;
 
-import io.flotilla.example.kv.Json;
+import io.flotilla.example.kv.api.Json;
 import java.io.PrintStream;
 import java.util.Map;
 

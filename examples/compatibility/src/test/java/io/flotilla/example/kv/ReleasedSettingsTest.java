@@ -2,6 +2,8 @@ package io.flotilla.example.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.config.KvConfigReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

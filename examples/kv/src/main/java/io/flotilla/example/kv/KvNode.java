@@ -2,9 +2,21 @@ package io.flotilla.example.kv;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.config.KvConfigException;
+import io.flotilla.example.kv.config.KvConfigReader;
+import io.flotilla.example.kv.config.NodeRecord;
 import io.flotilla.example.kv.http.HttpLimits;
 import io.flotilla.example.kv.http.HttpServer;
 import io.flotilla.example.kv.members.AddressBook;
+import io.flotilla.example.kv.node.GroupReplicas;
+import io.flotilla.example.kv.node.HostKvService;
+import io.flotilla.example.kv.node.HostWiring;
+import io.flotilla.example.kv.node.Joining;
+import io.flotilla.example.kv.node.NodeTransport;
+import io.flotilla.example.kv.node.Readiness;
 import io.flotilla.example.kv.server.ServerTls;
 import io.flotilla.example.kv.store.KvStore;
 import io.flotilla.example.kv.store.KvStoreException;
@@ -143,17 +155,17 @@ public final class KvNode implements AutoCloseable {
      * @throws JoinException if the member that it was told to ask does not answer, or what it answers does not fit
      * @throws IOException if HTTP or Thrift cannot listen
      */
-    static KvNode start(KvConfig config) throws KvStoreException, IOException {
+    public static KvNode start(KvConfig config) throws KvStoreException, IOException {
         return start(config, JOIN_TIMEOUT);
     }
 
     /** As {@link #start(KvConfig)}, waiting at most {@code joinTimeout} for the {@code --join} target to come up. */
-    static KvNode start(KvConfig config, Duration joinTimeout) throws KvStoreException, IOException {
+    public static KvNode start(KvConfig config, Duration joinTimeout) throws KvStoreException, IOException {
         return new KvNode(config, joinTimeout);
     }
 
     /** The port that HTTP is served on. */
-    int httpPort() {
+    public int httpPort() {
         return http.port();
     }
 

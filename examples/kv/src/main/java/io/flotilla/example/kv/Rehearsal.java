@@ -2,6 +2,8 @@ package io.flotilla.example.kv;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.config.KvConfigReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

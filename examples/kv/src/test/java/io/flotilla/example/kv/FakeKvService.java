@@ -4,8 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
-import io.flotilla.example.kv.members.Deployment;
-import io.flotilla.example.kv.members.MemberChange;
+import io.flotilla.example.kv.api.Deployment;
+import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.example.kv.store.KvValue;
 import io.flotilla.model.Membership;
 import java.util.List;

@@ -4,7 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.config.KvConfigException;
+import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.demo.RunDirectory;
+import io.flotilla.example.kv.node.JoinException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

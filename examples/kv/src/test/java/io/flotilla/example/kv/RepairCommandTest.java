@@ -3,6 +3,7 @@ package io.flotilla.example.kv;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.demo.RunDirectory;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

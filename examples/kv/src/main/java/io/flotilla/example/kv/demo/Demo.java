@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.demo;
 
-import io.flotilla.example.kv.Json;
+import io.flotilla.example.kv.api.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.demo;
 
-import io.flotilla.example.kv.KeyGroups;
+import io.flotilla.example.kv.api.KeyGroups;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.flotilla.example.kv.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.Outcome;
-import io.flotilla.example.kv.Json;
+import io.flotilla.example.kv.api.Json;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

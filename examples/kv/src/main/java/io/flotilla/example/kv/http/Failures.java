@@ -2,7 +2,7 @@ package io.flotilla.example.kv.http;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.example.kv.Failure;
+import io.flotilla.example.kv.api.Failure;
 
 /** Which HTTP status a failure is, and what it says about the request. */
 final class Failures {

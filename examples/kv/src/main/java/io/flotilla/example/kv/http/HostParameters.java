@@ -2,7 +2,7 @@ package io.flotilla.example.kv.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.example.kv.HostPort;
+import io.flotilla.example.kv.api.HostPort;
 import org.jspecify.annotations.Nullable;
 
 /**

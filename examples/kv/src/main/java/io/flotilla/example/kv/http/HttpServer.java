@@ -1,7 +1,7 @@
 package io.flotilla.example.kv.http;
 
 import io.flotilla.Outcome;
-import io.flotilla.example.kv.KvService;
+import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.server.Conversation;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.SenderWatch;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.Outcome;
-import io.flotilla.example.kv.KvService;
-import io.flotilla.example.kv.members.MemberChange;
+import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvValue;
 import java.util.ArrayList;

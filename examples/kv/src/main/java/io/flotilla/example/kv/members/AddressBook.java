@@ -49,7 +49,7 @@ public final class AddressBook {
      *
      * @throws FlotillaException.InvalidRequest if the host may not be reached there, such as in plaintext beyond loopback; the book stays
      */
-    synchronized void put(String hostId, String address) {
+    public synchronized void put(String hostId, String address) {
         if (address.equals(addresses().get(hostId))) {
             return;
         }

@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.thrift;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.example.kv.Failure;
-import io.flotilla.example.kv.KvService;
+import io.flotilla.example.kv.api.Failure;
+import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvValue;
 import java.util.concurrent.CompletableFuture;

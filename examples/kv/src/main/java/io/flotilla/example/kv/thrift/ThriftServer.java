@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.thrift;
 
-import io.flotilla.example.kv.KvService;
+import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.server.Conversation;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.SenderWatch;

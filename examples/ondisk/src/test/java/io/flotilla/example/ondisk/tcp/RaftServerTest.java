@@ -51,7 +51,8 @@ class RaftServerTest {
         assertThat(words(server, "read", ThriftBytes.encode(new ReadArgument("k", 1, true))))
                 .isEqualTo("0not found: k");
         assertThat(words(server, "increment", new byte[0])).startsWith("0the command \"increment\" is unknown");
-        assertThat(words(server, "upsert", new byte[] {1, 2})).startsWith("02 bytes are not a valid Thrift RaftAttribute");
+        assertThat(words(server, "upsert", new byte[] {1, 2}))
+                .startsWith("02 bytes are not a valid Thrift RaftAttribute");
         assertThat(words(server, "upsert", ThriftBytes.encode(new RaftAttribute())))
                 .isEqualTo("0AttrName is missing");
     }

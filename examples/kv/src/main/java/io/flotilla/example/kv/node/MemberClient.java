@@ -1,8 +1,9 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.example.kv.members.Deployment;
+import io.flotilla.example.kv.api.Deployment;
+import io.flotilla.example.kv.api.HostPort;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

@@ -1,13 +1,16 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.node;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.example.kv.api.Deployment;
+import io.flotilla.example.kv.api.KeyGroups;
+import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.MemberChange;
+import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.members.AddressBook;
-import io.flotilla.example.kv.members.Deployment;
-import io.flotilla.example.kv.members.MemberChange;
 import io.flotilla.example.kv.members.MemberChanges;
 import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvQuery;
@@ -28,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements {@link KvService} on a {@link NodeHost}. Any node serves any key: proposals are forwarded to the leader.
  */
-final class HostKvService implements KvService, AutoCloseable {
+public final class HostKvService implements KvService, AutoCloseable {
     /** How long a request may take in all, as in the model. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -47,7 +50,7 @@ final class HostKvService implements KvService, AutoCloseable {
     private final ThreadPoolExecutor readers;
 
     /** @param lookupsMayBlock whether a stale read may wait for the disk now */
-    HostKvService(
+    public HostKvService(
             KvConfig config,
             NodeHost host,
             GroupReplicas replicas,

@@ -1,9 +1,7 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.api;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
-import io.flotilla.example.kv.members.Deployment;
-import io.flotilla.example.kv.members.MemberChange;
 import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvValue;
 import java.nio.ByteBuffer;

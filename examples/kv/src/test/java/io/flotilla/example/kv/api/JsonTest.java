@@ -1,7 +1,8 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.kv.JsonText;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.config;
 
 import java.io.IOException;
 import java.io.StringReader;
@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Raw settings from a properties file and overriding {@code --name=value} flags. Collects validation errors. */
-final class Settings {
+public final class Settings {
     private final Map<String, String> values = new TreeMap<>();
     private final Set<String> known;
     private final List<String> problems;
@@ -25,7 +25,7 @@ final class Settings {
      * @param known the names that are allowed
      * @param problems where to add what is wrong
      */
-    Settings(List<String> arguments, Set<String> known, List<String> problems) {
+    public Settings(List<String> arguments, Set<String> known, List<String> problems) {
         this.known = known;
         this.problems = problems;
         boolean fileSeen = false;
@@ -59,14 +59,13 @@ final class Settings {
     }
 
     /** The value of a setting, null if it is not given or empty. */
-    @Nullable
-    String get(String name) {
+    public @Nullable String get(String name) {
         String value = values.get(name);
         return value == null || value.isEmpty() ? null : value;
     }
 
     /** The value of a setting that must be given; empty, and a problem, if it is not. */
-    String require(String name) {
+    public String require(String name) {
         String value = get(name);
         if (value == null) {
             problems.add(name + " is missing");
@@ -92,7 +91,7 @@ final class Settings {
     }
 
     /** True or false; false if it is not given or wrong. */
-    boolean flag(String name) {
+    public boolean flag(String name) {
         String value = get(name);
         if (value != null && !value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
             problems.add(name + " must be true or false, not \"" + value + "\"");

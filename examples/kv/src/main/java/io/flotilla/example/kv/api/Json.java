@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.api;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;

@@ -1,6 +1,9 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.node;
 
-import io.flotilla.example.kv.members.Deployment;
+import io.flotilla.example.kv.api.Deployment;
+import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.config.NodeRecord;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -18,7 +21,7 @@ import org.slf4j.event.Level;
  * group. The request is retried until it is accepted and is not recorded after that, so a removed node stays removed
  * when it restarts.
  */
-final class Joining implements AutoCloseable {
+public final class Joining implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
     private static final long PAUSE_MS = 500;
 
@@ -31,7 +34,7 @@ final class Joining implements AutoCloseable {
     private volatile String words;
 
     /** @param store incarnation of this host's log store */
-    Joining(KvConfig config, HostPort asked, long store) {
+    public Joining(KvConfig config, HostPort asked, long store) {
         this.config = config;
         this.asked = asked;
         this.store = store;
@@ -50,7 +53,7 @@ final class Joining implements AutoCloseable {
      * @param timeout how long to retry while the member is unreachable or still starting
      * @throws JoinException on timeout, or if this host's settings conflict with the cluster's
      */
-    static KvConfig introduce(KvConfig config, HostPort asked, Duration timeout) throws JoinException {
+    public static KvConfig introduce(KvConfig config, HostPort asked, Duration timeout) throws JoinException {
         Deployment found = awaitDeployment(asked, timeout);
         if (!config.deployment().equals(KvConfig.ANY_DEPLOYMENT)
                 && !config.deployment().equals(found.deployment())) {
@@ -103,7 +106,7 @@ final class Joining implements AutoCloseable {
      *
      * @throws JoinException if this host is not a member of the cluster at {@code asked}
      */
-    static void verify(KvConfig config, HostPort asked) throws JoinException {
+    public static void verify(KvConfig config, HostPort asked) throws JoinException {
         Deployment found;
         try {
             found = new MemberClient(asked).deployment();
@@ -129,7 +132,7 @@ final class Joining implements AutoCloseable {
     }
 
     /** Begins to ask; every replica has been started. */
-    void start() {
+    public void start() {
         rounds.execute(this::ask);
     }
 

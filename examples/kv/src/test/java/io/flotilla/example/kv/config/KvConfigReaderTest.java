@@ -1,8 +1,9 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.flotilla.example.kv.api.HostPort;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

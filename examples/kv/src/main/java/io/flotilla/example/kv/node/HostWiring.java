@@ -1,8 +1,9 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.node;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.spi.TransportFactory;
@@ -12,16 +13,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Builds the engine, log store and transport configuration from a node's settings. */
-final class HostWiring {
+public final class HostWiring {
     private HostWiring() {}
 
     /** Everything the node's host needs. */
-    static NodeHostConfig host(KvConfig config) {
+    public static NodeHostConfig host(KvConfig config) {
         return host(config, NettyTransport.factory(transport(config)));
     }
 
     /** The same with a transport that {@link #transport} describes. */
-    static NodeHostConfig host(KvConfig config, TransportFactory transport) {
+    public static NodeHostConfig host(KvConfig config, TransportFactory transport) {
         return NodeHostConfig.builder(
                         config.deployment(),
                         config.hostId(),
@@ -41,7 +42,7 @@ final class HostWiring {
     }
 
     /** Where the node finds the others at first, by hostId. */
-    static Map<String, String> addresses(KvConfig config) {
+    public static Map<String, String> addresses(KvConfig config) {
         Map<String, String> addresses = new TreeMap<>();
         config.members().forEach((id, at) -> addresses.put(id, at.toString()));
         return addresses;
@@ -60,7 +61,7 @@ final class HostWiring {
     }
 
     /** How the node's host reaches the others. */
-    static NettyTransportConfig transport(KvConfig config) {
+    public static NettyTransportConfig transport(KvConfig config) {
         KvConfig.Tls tls = config.tls();
         if (tls != null) {
             return NettyTransportConfig.mutualTls(tls.ca(), tls.certificate(), tls.key());

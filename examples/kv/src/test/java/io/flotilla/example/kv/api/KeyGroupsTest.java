@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.api;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.config;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,5 +1,6 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.config;
 
+import io.flotilla.example.kv.api.HostPort;
 import java.nio.file.Path;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls PEM files for mutual TLS between nodes, and with Thrift clients; null for plaintext
  * @param insecure allows plaintext on non-loopback addresses
  */
-record KvConfig(
+public record KvConfig(
         String hostId,
         HostPort address,
         HostPort listen,
@@ -42,24 +43,24 @@ record KvConfig(
         @Nullable Tls tls,
         boolean insecure) {
     /** In place of a port: nothing is served. */
-    static final int NO_PORT = -1;
+    public static final int NO_PORT = -1;
 
     /** Name of a deployment that is learnt from the member that is asked to join. */
-    static final String ANY_DEPLOYMENT = "";
+    public static final String ANY_DEPLOYMENT = "";
 
     /** Number of groups that is learnt in the same way. */
-    static final int ANY_GROUPS = 0;
+    public static final int ANY_GROUPS = 0;
 
     /** PEM files: the authority, this host's certificate, its key. */
-    record Tls(Path ca, Path certificate, Path key) {}
+    public record Tls(Path ca, Path certificate, Path key) {}
 
     /** True while the node knows of its deployment only whom to ask. */
-    boolean isStranger() {
+    public boolean isStranger() {
         return join != null && members.size() == 1;
     }
 
     /** The same with what a member has told. */
-    KvConfig introduced(String name, SortedMap<String, HostPort> hosts, int groupCount) {
+    public KvConfig introduced(String name, SortedMap<String, HostPort> hosts, int groupCount) {
         return new KvConfig(
                 hostId,
                 address,
@@ -80,7 +81,7 @@ record KvConfig(
     }
 
     /** What this node's store belongs to: it is recorded there, and another node or another number of groups is refused. */
-    String identity() {
+    public String identity() {
         return "deployment=" + deployment + " host=" + hostId + " groups=" + groups;
     }
 }

@@ -1,5 +1,6 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.config;
 
+import io.flotilla.example.kv.api.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -15,9 +16,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Parses and validates a {@link KvConfig}, reporting all problems at once. */
-final class KvConfigReader {
+public final class KvConfigReader {
     /** What a node can be told, for people. */
-    static final String USAGE = """
+    public static final String USAGE = """
         usage: examples/kv/bin/flotilla-kv [FILE.properties] [--name=value ...]     (flags override the file)
                examples/kv/bin/flotilla-kv repair --help      (recover from permanent loss of quorum)
 
@@ -117,7 +118,7 @@ final class KvConfigReader {
     }
 
     /** @throws KvConfigException with everything that is wrong */
-    static KvConfig read(List<String> arguments) throws KvConfigException {
+    public static KvConfig read(List<String> arguments) throws KvConfigException {
         return new KvConfigReader(arguments).read();
     }
 

@@ -1,9 +1,10 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.node;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.store.KvStateMachine;
 import io.flotilla.example.kv.store.KvStore;
 import io.flotilla.example.kv.store.KvStoreException;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Starts this host's replica of each group. When a group removes the replica, deletes its data and waits to be added
  * again.
  */
-final class GroupReplicas implements AutoCloseable {
+public final class GroupReplicas implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GroupReplicas.class);
     private static final long ROUND_MS = 250;
 
@@ -47,7 +48,7 @@ final class GroupReplicas implements AutoCloseable {
 
     private final ScheduledExecutorService rounds;
 
-    GroupReplicas(KvConfig config, NodeHost host, KvStore store) {
+    public GroupReplicas(KvConfig config, NodeHost host, KvStore store) {
         this.config = config;
         this.host = host;
         this.store = store;
@@ -64,7 +65,7 @@ final class GroupReplicas implements AutoCloseable {
      *
      * @throws FlotillaException.Unavailable if none can be started
      */
-    void start() throws KvStoreException {
+    public void start() throws KvStoreException {
         for (long group = 0; group < config.groups(); group++) {
             try {
                 if (config.isFounder()) {

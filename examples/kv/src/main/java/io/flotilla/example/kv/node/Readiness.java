@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.node;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Decides whether the node is ready. Each group must have served one linearizable read on this node, must have a known
  * leader, and must count this node as a voter.
  */
-final class Readiness implements AutoCloseable {
+public final class Readiness implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
     private static final long ROUND_MS = 50;
@@ -46,7 +46,7 @@ final class Readiness implements AutoCloseable {
     private int round;
     private boolean advised;
 
-    Readiness(NodeHost host, int groups, GroupReplicas replicas, @Nullable Joining joining) {
+    public Readiness(NodeHost host, int groups, GroupReplicas replicas, @Nullable Joining joining) {
         this.host = host;
         this.groups = groups;
         this.replicas = replicas;
@@ -62,7 +62,7 @@ final class Readiness implements AutoCloseable {
     }
 
     /** Begins to ask; every replica has been started. */
-    void start() {
+    public void start() {
         var unused = rounds.scheduleWithFixedDelay(this::round, 0, ROUND_MS, TimeUnit.MILLISECONDS);
     }
 

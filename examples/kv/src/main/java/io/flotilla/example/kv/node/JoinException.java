@@ -1,18 +1,18 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.node;
 
 import java.io.IOException;
 
 /** This node cannot join through the member given in {@code --join}. */
-final class JoinException extends IOException {
+public final class JoinException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final boolean retryable;
 
-    JoinException(String message) {
+    public JoinException(String message) {
         this(message, false);
     }
 
-    JoinException(String message, boolean retryable) {
+    public JoinException(String message, boolean retryable) {
         super(message);
         this.retryable = retryable;
     }

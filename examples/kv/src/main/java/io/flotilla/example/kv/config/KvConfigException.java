@@ -1,18 +1,18 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.config;
 
 import java.util.List;
 
 /** Invalid settings. Lists every problem found. */
-final class KvConfigException extends Exception {
+public final class KvConfigException extends Exception {
     private final List<String> problems;
 
-    KvConfigException(List<String> problems) {
+    public KvConfigException(List<String> problems) {
         super(String.join("\n", problems));
         this.problems = List.copyOf(problems);
     }
 
     /** One sentence each. */
-    List<String> problems() {
+    public List<String> problems() {
         return problems;
     }
 }

@@ -1,5 +1,6 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.config;
 
+import io.flotilla.example.kv.api.HostPort;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Stores the settings of the last start in the data directory, so that later starts can omit them. TLS settings are not
  * stored, because files move and keys are rotated.
  */
-final class NodeRecord {
+public final class NodeRecord {
     /** In place of {@code members} where the host is no founder: the other hosts. */
     static final String OTHERS = "others";
 
@@ -28,7 +29,7 @@ final class NodeRecord {
     private NodeRecord() {}
 
     /** What was recorded, by the names of the settings; empty if nothing was. @throws IOException if it cannot be read */
-    static Map<String, String> read(Path dataDir) throws IOException {
+    public static Map<String, String> read(Path dataDir) throws IOException {
         Properties properties = load(dataDir);
         Map<String, String> settings = new TreeMap<>();
         properties.stringPropertyNames().forEach(name -> settings.put(name, properties.getProperty(name)));
@@ -53,7 +54,7 @@ final class NodeRecord {
      *
      * @param join whom to ask at the next start; null once the host was taken in
      */
-    static void write(KvConfig config, @Nullable HostPort join) throws IOException {
+    public static void write(KvConfig config, @Nullable HostPort join) throws IOException {
         Properties settings = new Properties();
         settings.setProperty("host.id", config.hostId());
         settings.setProperty("host.address", config.address().toString());

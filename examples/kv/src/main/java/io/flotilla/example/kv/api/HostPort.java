@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.api;
 
 import io.flotilla.model.AdvertisedAddress;
 import java.net.InetAddress;
@@ -38,7 +38,7 @@ public record HostPort(String host, int port) {
     }
 
     /** True if only this machine can reach it. Names but {@code localhost} are not looked up: they count as reachable. */
-    boolean isLoopback() {
+    public boolean isLoopback() {
         if (host.equalsIgnoreCase("localhost")) {
             return true;
         }

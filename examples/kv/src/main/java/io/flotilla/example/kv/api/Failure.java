@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.api;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;

@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.api;
 
 import java.util.zip.CRC32;
 

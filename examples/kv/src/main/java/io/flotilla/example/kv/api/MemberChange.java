@@ -1,4 +1,4 @@
-package io.flotilla.example.kv.members;
+package io.flotilla.example.kv.api;
 
 /**
  * The result of a membership request.
@@ -19,19 +19,19 @@ public record MemberChange(State state, String words) {
         UNKNOWN
     }
 
-    static MemberChange done() {
+    public static MemberChange done() {
         return new MemberChange(State.DONE, "OK");
     }
 
-    static MemberChange underWay(String words) {
+    public static MemberChange underWay(String words) {
         return new MemberChange(State.UNDER_WAY, words);
     }
 
-    static MemberChange conflict(String words) {
+    public static MemberChange conflict(String words) {
         return new MemberChange(State.CONFLICT, words);
     }
 
-    static MemberChange unknown(String words) {
+    public static MemberChange unknown(String words) {
         return new MemberChange(State.UNKNOWN, words);
     }
 }

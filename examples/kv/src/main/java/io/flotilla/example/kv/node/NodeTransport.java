@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.node;
 
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.Transport;
@@ -10,11 +10,11 @@ import io.netty.bootstrap.ServerBootstrap;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the host's transport and keeps a reference, so that the HTTP server can share its event loop. */
-final class NodeTransport implements TransportFactory {
+public final class NodeTransport implements TransportFactory {
     private final TransportFactory factory;
     private @Nullable NettyTransport made;
 
-    NodeTransport(NettyTransportConfig config) {
+    public NodeTransport(NettyTransportConfig config) {
         this.factory = NettyTransport.factory(config);
     }
 
@@ -27,7 +27,7 @@ final class NodeTransport implements TransportFactory {
     }
 
     /** Begins a server on the event loop of the host, which has been opened. */
-    ServerBootstrap serverOnLoops() {
+    public ServerBootstrap serverOnLoops() {
         if (made == null) {
             throw new IllegalStateException("the host has not been opened");
         }

@@ -1,0 +1,5 @@
+/** Parses, validates and records the settings of a node. */
+@NullMarked
+package io.flotilla.example.kv.config;
+
+import org.jspecify.annotations.NullMarked;
