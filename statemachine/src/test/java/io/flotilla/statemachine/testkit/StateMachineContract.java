@@ -6,14 +6,10 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.SnapshotAbortedException;
-import io.flotilla.statemachine.SnapshotFile;
-import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +36,6 @@ public abstract class StateMachineContract {
 
     private static final long GROUP = 7;
     private static final long REPLICA = 2;
-    private static final SnapshotFiles NO_FILES = (fileId, file, metadata) -> {};
 
     /** Where the machines of one test keep what they keep. */
     @TempDir
@@ -114,7 +109,7 @@ public abstract class StateMachineContract {
             update(source, 1, COUNT);
             update(target, 1, COUNT / 3);
 
-            recover(target, save(source, source.prepareSnapshot()));
+            save(source, source.prepareSnapshot()).restore(target);
 
             assertSameAnswers(target, source);
             assertThat(update(target, COUNT + 1, COUNT / 2)).isEqualTo(update(source, COUNT + 1, COUNT / 2));
@@ -128,7 +123,7 @@ public abstract class StateMachineContract {
                 ManagedStateMachine target = opened("target")) {
             update(target, 1, COUNT);
 
-            recover(target, save(source, source.prepareSnapshot()));
+            save(source, source.prepareSnapshot()).restore(target);
 
             assertSameAnswers(target, source);
         }
@@ -145,7 +140,7 @@ public abstract class StateMachineContract {
             Object context = source.prepareSnapshot();
             updateFrom(source, COUNT / 2, COUNT / 2);
 
-            recover(target, save(source, context));
+            save(source, context).restore(target);
 
             assertSameAnswers(target, twin);
         }
@@ -156,7 +151,7 @@ public abstract class StateMachineContract {
         try (ManagedStateMachine machine = opened("a")) {
             update(machine, 1, COUNT);
             try {
-                machine.saveSnapshot(machine.prepareSnapshot(), new ByteArrayOutputStream(), NO_FILES, () -> true);
+                SavedSnapshot.of(machine, machine.prepareSnapshot(), root, () -> true);
             } catch (StoppedException | SnapshotAbortedException expected) {
                 assertThat(expected).hasMessageMatching("(?s).+");
             }
@@ -227,7 +222,7 @@ public abstract class StateMachineContract {
             assumeThat(source.kind()).isEqualTo(StateMachineKind.ON_DISK);
             update(source, 1, COUNT);
             try (ManagedStateMachine target = opened("target")) {
-                recover(target, save(source, source.prepareSnapshot()));
+                save(source, source.prepareSnapshot()).restore(target);
             }
 
             try (ManagedStateMachine reopened = factory(directory("target")).make(GROUP, REPLICA)) {
@@ -282,13 +277,7 @@ public abstract class StateMachineContract {
         return answers;
     }
 
-    private static byte[] save(ManagedStateMachine machine, @Nullable Object context) throws Exception {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        machine.saveSnapshot(context, out, NO_FILES, () -> false);
-        return out.toByteArray();
-    }
-
-    private static void recover(ManagedStateMachine machine, byte[] snapshot) throws Exception {
-        machine.recoverFromSnapshot(new ByteArrayInputStream(snapshot), List.<SnapshotFile>of(), () -> false);
+    private SavedSnapshot save(ManagedStateMachine machine, @Nullable Object context) throws Exception {
+        return SavedSnapshot.of(machine, context, root, () -> false);
     }
 }
