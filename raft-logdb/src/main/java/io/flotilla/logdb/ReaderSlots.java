@@ -46,6 +46,9 @@ public final class ReaderSlots {
         boolean inUse = Files.isRegularFile(slots, LinkOption.NOFOLLOW_LINKS) && !writeAnew(slots, bytes);
         if (!inUse && StoreDisk.isCopyOnWrite(directory)) {
             slots = inMemory(directory);
+        } else if (SlotsInMemory.isLink(slots, SlotsInMemory.MEMORY)) {
+            // The directory was copied from btrfs. The link dangles, or points to the original's reader table.
+            Files.delete(slots);
         }
         if (inUse || !writeAnew(slots, bytes)) {
             clear(directory);

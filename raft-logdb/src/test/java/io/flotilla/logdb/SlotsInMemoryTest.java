@@ -3,6 +3,7 @@ package io.flotilla.logdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.spi.LogDb;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,5 +106,19 @@ class SlotsInMemoryTest {
 
     private static Env<DirectBuffer> environment(Path store) {
         return Env.create(DirectBufferProxy.PROXY_DB).setMapSize(1 << 20).open(store.toFile(), EnvFlags.MDB_NOTLS);
+    }
+
+    @Test
+    void directoryCopiedFromBtrfsOpensDespiteItsDanglingLink() throws Exception {
+        BatchSeries series = new BatchSeries(1);
+        try (LogDb db = LmdbLogDb.factory().open(store)) {
+            db.save(series.batch(1));
+        }
+        Files.deleteIfExists(link);
+        Files.createSymbolicLink(link, SlotsInMemory.MEMORY.resolve("flotilla-gone/1-2"));
+
+        try (LogDb db = LmdbLogDb.factory().open(store)) {
+            assertThat(StoreText.of(db)).isEqualTo(series.textAfter(1));
+        }
     }
 }
