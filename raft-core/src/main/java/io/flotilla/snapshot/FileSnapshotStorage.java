@@ -1,13 +1,16 @@
 package io.flotilla.snapshot;
 
 import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.SnapshotStorage.NewFile;
+import io.flotilla.spi.SnapshotStorage.StoredFile;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -47,9 +50,13 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     /** Opens a file outside any storage. @throws FileNotFoundException if there is none */
     public static StoredFile openFile(Path file) throws IOException {
         try {
-            return new Reading(FileChannel.open(file, StandardOpenOption.READ));
-        } catch (NoSuchFileException e) {
-            FileNotFoundException missing = new FileNotFoundException("no snapshot " + e.getMessage());
+            return new Reading(new RandomAccessFile(file.toFile(), "r"));
+        } catch (FileNotFoundException e) {
+            // RandomAccessFile reports every failure this way, including a lack of permissions or descriptors.
+            if (!Files.notExists(file)) {
+                throw new IOException("cannot open snapshot " + e.getMessage(), e);
+            }
+            FileNotFoundException missing = new FileNotFoundException("no snapshot " + file);
             missing.initCause(e);
             throw missing;
         }
@@ -91,7 +98,8 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     /** Makes the names in a directory durable; the root has nobody to name it. */
     private static void flushNames(@Nullable Path names) throws IOException {
         if (names != null) {
-            try (FileChannel entries = FileChannel.open(names, StandardOpenOption.READ)) {
+            // This channel ignores interrupts. Later calls rely on the sync and do not repeat it.
+            try (AsynchronousFileChannel entries = AsynchronousFileChannel.open(names, StandardOpenOption.READ)) {
                 entries.force(true);
             }
         }
@@ -152,13 +160,14 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         }
     }
 
+    /** Avoids FileChannel, which one interrupted reader would close for all later reads. */
     private static final class Reading implements StoredFile {
-        private final FileChannel channel;
+        private final RandomAccessFile file;
         private final long length;
 
-        Reading(FileChannel channel) throws IOException {
-            this.channel = channel;
-            this.length = channel.size();
+        Reading(RandomAccessFile file) throws IOException {
+            this.file = file;
+            this.length = file.length();
         }
 
         @Override
@@ -167,13 +176,14 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         }
 
         @Override
-        public int read(long position, byte[] target, int offset, int count) throws IOException {
-            return channel.read(ByteBuffer.wrap(target, offset, count), position);
+        public synchronized int read(long position, byte[] target, int offset, int count) throws IOException {
+            file.seek(position);
+            return file.read(target, offset, count);
         }
 
         @Override
-        public void close() throws IOException {
-            channel.close();
+        public synchronized void close() throws IOException {
+            file.close();
         }
     }
 }

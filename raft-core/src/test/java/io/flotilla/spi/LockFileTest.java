@@ -74,4 +74,16 @@ class LockFileTest {
         guarded.release();
         assertThat(anotherProcessGets(directory.resolve("LOCK"))).isTrue();
     }
+
+    @Test
+    void interruptedThreadCanLockAndUnlock() throws Exception {
+        Path file = directory.resolve("lock");
+        Thread.currentThread().interrupt();
+        try (LockFile lock = LockFile.tryLock(file)) {
+            assertThat(lock).isNotNull();
+        } finally {
+            assertThat(Thread.interrupted()).isTrue();
+        }
+        assertThat(anotherProcessGets(file)).isTrue();
+    }
 }

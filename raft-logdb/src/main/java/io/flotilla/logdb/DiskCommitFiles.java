@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -34,7 +33,7 @@ final class DiskCommitFiles implements CommitFiles {
     /** Of new files; of those that are there once one was read. */
     private int fileBytes;
 
-    private final @Nullable FileChannel[] open = new FileChannel[COUNT];
+    private final @Nullable UninterruptibleFile[] open = new UninterruptibleFile[COUNT];
 
     /** @param fileBytes length of files that are made from now on */
     DiskCommitFiles(Path directory, int fileBytes) {
@@ -79,7 +78,7 @@ final class DiskCommitFiles implements CommitFiles {
 
     @Override
     public ByteBuffer read(int file) throws IOException {
-        FileChannel channel = channel(file);
+        UninterruptibleFile channel = channel(file);
         fileBytes = (int) Math.min(channel.size(), Integer.MAX_VALUE);
         ByteBuffer content = ByteBuffer.allocate(fileBytes);
         while (content.hasRemaining()) {
@@ -92,7 +91,7 @@ final class DiskCommitFiles implements CommitFiles {
 
     @Override
     public void write(int file, int position, ByteBuffer record) throws IOException {
-        FileChannel channel = channel(file);
+        UninterruptibleFile channel = channel(file);
         long at = position;
         try {
             while (record.hasRemaining()) {
@@ -105,13 +104,13 @@ final class DiskCommitFiles implements CommitFiles {
 
     @Override
     public void flush(int file) throws IOException {
-        channel(file).force(false);
+        channel(file).sync();
     }
 
     @Override
     public void close() {
         for (int file = 0; file < COUNT; file++) {
-            FileChannel channel = open[file];
+            UninterruptibleFile channel = open[file];
             open[file] = null;
             if (channel != null) {
                 closeQuietly(channel);
@@ -130,11 +129,10 @@ final class DiskCommitFiles implements CommitFiles {
         return directory.resolve(NAMES.get(file));
     }
 
-    private FileChannel channel(int file) throws IOException {
-        FileChannel channel = open[file];
+    private UninterruptibleFile channel(int file) throws IOException {
+        UninterruptibleFile channel = open[file];
         if (channel == null) {
-            channel = FileChannel.open(
-                    path(file), StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
+            channel = new UninterruptibleFile(path(file));
             open[file] = channel;
         }
         return channel;
@@ -152,7 +150,7 @@ final class DiskCommitFiles implements CommitFiles {
         }
     }
 
-    private static void closeQuietly(FileChannel channel) {
+    private static void closeQuietly(UninterruptibleFile channel) {
         try {
             channel.close();
         } catch (IOException e) {

@@ -1,11 +1,10 @@
 package io.flotilla.logdb;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -59,13 +58,10 @@ public final class DiskRoom {
         if (directory.toFile().getUsableSpace() < RUN_BYTES) {
             return true;
         }
-        Set<StandardOpenOption> vanishing =
-                Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
-        try (FileChannel probe = FileChannel.open(directory.resolve(PROBE), vanishing)) {
-            ByteBuffer run = ByteBuffer.allocate(RUN_BYTES);
-            while (run.hasRemaining()) {
-                probe.write(run);
-            }
+        // Unlike a channel, this stream ignores interrupts, which would hide a full disk.
+        try (OutputStream probe = Files.newOutputStream(
+                directory.resolve(PROBE), StandardOpenOption.CREATE, StandardOpenOption.DELETE_ON_CLOSE)) {
+            probe.write(new byte[RUN_BYTES]);
             return false;
         } catch (IOException e) {
             return SystemErrors.isNoRoom(e);

@@ -2,11 +2,9 @@ package io.flotilla.logdb;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 
 /**
  * Keeps zeros written behind the last page that LMDB uses. A commit that makes the file longer pays for the file system's journal
@@ -25,7 +23,7 @@ final class FileExtender implements AutoCloseable {
     /** From this size on a transaction gets no zeros. */
     static final int LARGE_BYTES = 256 << 10;
 
-    private final FileChannel file;
+    private final UninterruptibleFile file;
     private final FileStore disk;
     private final DiskRoom room;
     private final ByteBuffer zeros = ByteBuffer.allocateDirect(STEP_BYTES);
@@ -34,8 +32,8 @@ final class FileExtender implements AutoCloseable {
     /** @param room of the file's directory */
     FileExtender(Path path, DiskRoom room) throws IOException {
         this.room = room;
-        file = FileChannel.open(path, StandardOpenOption.WRITE);
         disk = Files.getFileStore(path);
+        file = new UninterruptibleFile(path);
         fileBytes = file.size();
     }
 

@@ -23,6 +23,20 @@ public final class LmdbLogDb {
     /** Opens a store whose map has {@code mapBytes} of addresses. */
     static LogDb open(Path directory, long mapBytes, Compactor.Effort effort, CommitFileStore.Limits limits)
             throws LogDbException {
+        // The first open unpacks native libraries. If a pending interrupt broke that, the JVM would never retry it.
+        boolean interrupted = Thread.interrupted();
+        try {
+            return openLayers(directory, mapBytes, effort, limits);
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private static LogDb openLayers(
+            Path directory, long mapBytes, Compactor.Effort effort, CommitFileStore.Limits limits)
+            throws LogDbException {
         StoreDirectory opened = StoreDirectory.open(directory);
         OrderedStore store = null;
         CommitFiles files = new DiskCommitFiles(opened.path(), limits.fileBytes());

@@ -5,9 +5,10 @@ import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadEventLoop;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.lang.invoke.VarHandle;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -46,7 +47,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
     private final EventLoop loop;
     private final Clock clock;
     private final AtomicInteger state = new AtomicInteger(IDLE);
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final Promise<Boolean> ended = ImmediateEventExecutor.INSTANCE.newPromise();
     private final Runnable later = this::runLater;
     private final Runnable onTimer = this::onTimer;
     private volatile boolean stopping;
@@ -93,19 +94,14 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
             if (!inTurn) {
                 end();
             }
-            return ended.getCount() == 0;
+            return ended.isDone();
         }
         try {
             loop.execute(this::end);
         } catch (RejectedExecutionException e) {
-            return ended.getCount() == 0; // the loop is gone, and its agents were closed before it
+            return ended.isDone(); // the loop is gone, and its agents were closed before it
         }
-        try {
-            return ended.await(timeoutMs, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+        return ended.awaitUninterruptibly(timeoutMs, TimeUnit.MILLISECONDS);
     }
 
     /** Runs some turns. On the loop. */
@@ -207,7 +203,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         } catch (Throwable cause) {
             LOGGER.error("agent {} failed while closing", agent.roleName(), cause);
         } finally {
-            ended.countDown();
+            ended.trySuccess(true);
         }
     }
 

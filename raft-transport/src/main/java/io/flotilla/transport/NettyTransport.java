@@ -12,6 +12,7 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Promise;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -390,22 +390,20 @@ public final class NettyTransport implements Transport {
             task.run();
             return;
         }
-        CountDownLatch done = new CountDownLatch(1);
+        Promise<Boolean> done = loop.newPromise();
         try {
             loop.execute(() -> {
                 try {
                     task.run();
                 } finally {
-                    done.countDown();
+                    done.trySuccess(true);
                 }
             });
-            if (!done.await(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+            if (!done.awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS)) {
                 LOGGER.warn("host {}: the event loop is busy; its connections close later", context.hostId);
             }
         } catch (RejectedExecutionException e) {
             LOGGER.debug("host {}: the event loop is gone", context.hostId);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 }

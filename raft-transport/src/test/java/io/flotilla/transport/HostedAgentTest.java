@@ -101,6 +101,23 @@ class HostedAgentTest {
     }
 
     @Test
+    void interruptedCallerStillStopsTheAgentAndClosesTheTransport() {
+        TestAgent agent = new TestAgent();
+        AgentRunner.Running running = start(agent);
+        TestAgent other = new TestAgent();
+        start(other);
+        Thread.currentThread().interrupt();
+        try {
+            assertThat(running.stop(STOP_MS)).isTrue();
+            assertThat(agent.events).containsExactly("start", "close");
+            transport.close();
+            assertThat(other.events).containsExactly("start", "close");
+        } finally {
+            assertThat(Thread.interrupted()).isTrue();
+        }
+    }
+
+    @Test
     void workIsDoneAfterAWakeFromAnyThreadAndNeverTwiceAtOnce() throws InterruptedException {
         TestAgent agent = new TestAgent();
         AgentRunner.Running running = start(agent);
