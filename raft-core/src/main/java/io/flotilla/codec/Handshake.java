@@ -42,8 +42,7 @@ public record Handshake(
     /** Feature: says where a group is led to hosts that have no replica of it ({@link HostMessage.GroupWanted}). */
     public static final long GUIDES = 4;
 
-    /** Feature: says for all its replicas at once whether they still are in their terms ({@link HostMessage.TermsAsked}). */
-    public static final long SHARED_ROUNDS = 8;
+    // Bit 8 is retired and must not be reused: release a3cde04 sends shared ReadIndex rounds to hosts that set it.
 
     /** The one protocol version there is. */
     public static final int PROTOCOL_VERSION = 1;

@@ -7,8 +7,6 @@ import io.flotilla.codec.HostMessage.Orphan;
 import io.flotilla.codec.HostMessage.OtherGroup;
 import io.flotilla.codec.HostMessage.Pinned;
 import io.flotilla.codec.HostMessage.StoreAt;
-import io.flotilla.codec.HostMessage.TermsAsked;
-import io.flotilla.codec.HostMessage.TermsAt;
 import io.flotilla.config.Limits;
 import io.flotilla.model.Membership;
 import io.flotilla.spi.BadFrameException;
@@ -19,8 +17,7 @@ import org.agrona.DirectBuffer;
 /**
  * The records of HOST frames: kind 1 {@link Pinned} {@code i64 storeIncarnation}, kind 2 {@link Liveness} {@code i64 processIncarnation}, kind 3 {@link
  * StoreAt} {@code i64 × 4 store point}, kind 4 {@link OtherGroup} {@code i64 groupId, i64 groupUid, u8 hasCommands, u8 isAnswer}, {@link MembershipCodec membership}, kind 5 {@link Orphan} {@code i64 groupId, i64 groupUid, i64 replicaId}, kind 6
- * {@link GroupWanted} {@code i64 groupId}, kind 7 {@link GroupAt} {@code i64 groupId, i64 groupUid, string leaderHost}, kind 8
- * {@link TermsAsked} {@code i32 worker, i64 sequence}, kind 9 {@link TermsAt} {@code i32 worker, i64 sequence, i64 terms}. Written by {@link FrameWriter}.
+ * {@link GroupWanted} {@code i64 groupId}, kind 7 {@link GroupAt} {@code i64 groupId, i64 groupUid, string leaderHost}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -30,10 +27,7 @@ public final class HostCodec {
     private static final int ORPHAN = 5;
     private static final int GROUP_WANTED = 6;
     private static final int GROUP_AT = 7;
-    private static final int TERMS_ASKED = 8;
-    private static final int TERMS_AT = 9;
-    private static final int TERMS_ASKED_LENGTH = Integer.BYTES + Long.BYTES;
-    private static final int TERMS_AT_LENGTH = TERMS_ASKED_LENGTH + Long.BYTES;
+    // Kinds 8 and 9 are retired (shared ReadIndex rounds of release a3cde04).
     private static final int ORPHAN_LENGTH = 3 * Long.BYTES;
     private static final int OTHER_GROUP_HEAD = 2 * Long.BYTES + 2;
     private static final int STORE_POINT_LENGTH = 4 * Long.BYTES;
@@ -70,14 +64,6 @@ public final class HostCodec {
                 case GROUP_AT -> {
                     sink.accept(new GroupAt(body.readLong(), body.readLong(), body.readString(Limits.MAX_NAME_BYTES)));
                     body.requireEnd();
-                }
-                case TERMS_ASKED -> {
-                    readAll(body, TERMS_ASKED_LENGTH);
-                    sink.accept(new TermsAsked(body.readInt(), body.readLong()));
-                }
-                case TERMS_AT -> {
-                    readAll(body, TERMS_AT_LENGTH);
-                    sink.accept(new TermsAt(body.readInt(), body.readLong(), body.readLong()));
                 }
                 default -> skipped++;
             }
@@ -124,9 +110,6 @@ public final class HostCodec {
             int name = at.leaderHost().getBytes(StandardCharsets.UTF_8).length;
             return RecordWalker.HEADER_LENGTH + 2 * Long.BYTES + Short.BYTES + name;
         }
-        if (message instanceof TermsAsked || message instanceof TermsAt) {
-            return RecordWalker.HEADER_LENGTH + (message instanceof TermsAt ? TERMS_AT_LENGTH : TERMS_ASKED_LENGTH);
-        }
         int body = message instanceof StoreAt ? STORE_POINT_LENGTH : Long.BYTES;
         return RecordWalker.HEADER_LENGTH + (message instanceof Orphan ? ORPHAN_LENGTH : body);
     }
@@ -164,15 +147,6 @@ public final class HostCodec {
             frame.appendLong(at.groupId());
             frame.appendLong(at.groupUid());
             frame.appendString(at.leaderHost(), Limits.MAX_NAME_BYTES);
-        } else if (message instanceof TermsAsked asked) {
-            kind = TERMS_ASKED;
-            frame.appendInt(asked.worker());
-            frame.appendLong(asked.sequence());
-        } else if (message instanceof TermsAt at) {
-            kind = TERMS_AT;
-            frame.appendInt(at.worker());
-            frame.appendLong(at.sequence());
-            frame.appendLong(at.terms());
         } else {
             throw new AssertionError("a message without a layout: " + message.getClass());
         }

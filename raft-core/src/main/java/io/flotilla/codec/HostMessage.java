@@ -38,19 +38,4 @@ public sealed interface HostMessage {
      * @param leaderHost of the leader's host; empty if none is known
      */
     record GroupAt(long groupId, long groupUid, String leaderHost) implements HostMessage {}
-
-    /**
-     * Leaders of the sender ask whether members on the receiver still are in their terms: it answers with {@link TermsAt}.
-     *
-     * @param worker who asks
-     * @param sequence rises with each question of that worker
-     */
-    record TermsAsked(int worker, long sequence) implements HostMessage {}
-
-    /**
-     * Answers {@link TermsAsked}.
-     *
-     * @param terms the same as before if no replica of the sender has entered another term since
-     */
-    record TermsAt(int worker, long sequence, long terms) implements HostMessage {}
 }

@@ -86,8 +86,6 @@ public final class Engine {
     /** A host that comes with another store than before: why, since when, and whether the log says so. */
     private record Refused(String words, long sinceNs, boolean told) {}
 
-    private final TermChanges terms;
-
     /** This store has joined groups, or is about to. */
     private volatile boolean joins;
 
@@ -114,7 +112,6 @@ public final class Engine {
         identity.noteAddress(store, config.listenAddress());
         this.pins = HostIdentity.readPins(store.records(), identity);
         long processIncarnation = random.nextLong();
-        this.terms = new TermChanges(random.nextLong());
         this.stores = new StoreWatch(this, transport, identity, store.records(), processIncarnation, clock.nanoTime());
         this.logWriter = new LogWriter(store, clock, workers, stores);
         this.logReader = new LogReader(store);
@@ -145,7 +142,6 @@ public final class Engine {
                 new StoreSilence(engine.stepWorkers()),
                 distantProposals,
                 pins,
-                terms,
                 stores::tell,
                 events,
                 addresses);
@@ -260,11 +256,6 @@ public final class Engine {
 
     Pins pins() {
         return pins;
-    }
-
-    /** Whether replicas of this host have changed their terms. */
-    TermChanges terms() {
-        return terms;
     }
 
     /** Who has seen whose store where. */

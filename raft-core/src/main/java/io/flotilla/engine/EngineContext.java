@@ -34,7 +34,6 @@ record EngineContext(
         StoreSilence storeSilence,
         ProposalLimit distantProposals,
         Pins pins,
-        TermChanges terms,
         Consumer<Outbound> hostNews,
         GroupEvents events,
         AddressBook addresses) {

@@ -52,10 +52,7 @@ final class HostLink implements TransportListener {
                 processIncarnation,
                 Lane.MESSAGES,
                 Limits.MAX_FRAME_BYTES,
-                Handshake.MEMBERSHIP_CHANGES
-                        | Handshake.GUIDES
-                        | Handshake.SHARED_ROUNDS
-                        | (engine.joins() ? Handshake.JOINS : 0),
+                Handshake.MEMBERSHIP_CHANGES | Handshake.GUIDES | (engine.joins() ? Handshake.JOINS : 0),
                 hostId,
                 engine.addresses().own(),
                 engine.stores().now(),
@@ -230,15 +227,6 @@ final class HostLink implements TransportListener {
             engine.worker(engine.workerOf(orphan.groupId())).report(new Report.Orphaned(orphan, from));
         } else if (message instanceof HostMessage.GroupWanted wanted) {
             engine.worker(engine.workerOf(wanted.groupId())).report(new Report.Wanted(wanted.groupId(), from));
-        } else if (message instanceof HostMessage.TermsAsked asked) {
-            HostMessage answer = new HostMessage.TermsAt(
-                    asked.worker(), asked.sequence(), engine.terms().number());
-            engine.worker(Math.floorMod(asked.worker(), engine.workerCount())).report(new Report.Tell(from, answer));
-        } else if (message instanceof HostMessage.TermsAt at) {
-            boolean counts = engine.pins().isPinned(from) && engine.stores().counts(from);
-            if (counts && at.worker() >= 0 && at.worker() < engine.workerCount()) {
-                engine.worker(at.worker()).report(new Report.Terms(from, at));
-            }
         } else if (message instanceof HostMessage.GroupAt at) {
             engine.worker(engine.workerOf(at.groupId())).report(new Report.Located(at, from));
         }

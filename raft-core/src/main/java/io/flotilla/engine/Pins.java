@@ -30,8 +30,6 @@ public final class Pins {
     private final Set<String> older = new TreeSet<>();
     /** Hosts that say where a group is led. */
     private final Set<String> guides = new TreeSet<>();
-    /** Hosts that say for all their replicas at once whether they still are in their terms. */
-    private final Set<String> sharing = new TreeSet<>();
 
     private volatile boolean allAreNew = true;
 
@@ -48,26 +46,16 @@ public final class Pins {
     /** A host was met, with this store: the one that is pinned, or another. */
     synchronized void met(String hostId, long incarnation, long features) {
         boolean isNew = (features & Handshake.MEMBERSHIP_CHANGES) != 0;
-        note(guides, hostId, (features & Handshake.GUIDES) != 0);
-        note(sharing, hostId, (features & Handshake.SHARED_ROUNDS) != 0);
+        if ((features & Handshake.GUIDES) != 0) {
+            guides.add(hostId);
+        } else {
+            guides.remove(hostId);
+        }
         if (isNew ? older.remove(hostId) : older.add(hostId)) {
             allAreNew = older.isEmpty();
         }
         latest.put(hostId, incarnation);
         stores = null;
-    }
-
-    private static void note(Set<String> hosts, String hostId, boolean is) {
-        if (is) {
-            hosts.add(hostId);
-        } else {
-            hosts.remove(hostId);
-        }
-    }
-
-    /** True for a host that answers whether its replicas still are in their terms. */
-    synchronized boolean sharesRounds(String hostId) {
-        return sharing.contains(hostId);
     }
 
     /** True for the store of this host. */

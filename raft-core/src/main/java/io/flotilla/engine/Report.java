@@ -64,9 +64,6 @@ sealed interface Report {
     /** A host says where a group is led. */
     record Located(HostMessage.GroupAt at, String fromHost) implements Report {}
 
-    /** A host says whether its replicas have changed their terms. */
-    record Terms(String fromHost, HostMessage.TermsAt at) implements Report {}
-
     /** Nothing reaches that host now. */
     record Unreachable(String hostId) implements Report {}
 

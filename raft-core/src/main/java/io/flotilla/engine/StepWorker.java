@@ -18,7 +18,6 @@ import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.spi.EngineAgent;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Page one: the life of a proposal. A step worker owns the protocol of its groups and runs one turn after another:
@@ -63,7 +62,6 @@ public final class StepWorker implements EngineAgent {
     private final Orphans orphans;
     private final RecordWrites records;
     private final Compaction compaction;
-    private final SharedRounds rounds;
 
     /** A worker with no replicas; {@code number} is its place among the host's. */
     StepWorker(int number, EngineContext context) {
@@ -78,14 +76,8 @@ public final class StepWorker implements EngineAgent {
         this.forwarding = new Forwarding(
                 groups, timers, inbox, outbound, userCode, forwards, context, uploads, this::place, this::holdBack);
         this.saves = new Saves(context, inbox, groups, writes, counters);
-        this.rounds = new SharedRounds(
-                number,
-                new RoundsPost(groups, outbound),
-                context.pins()::sharesRounds,
-                TimeUnit.MILLISECONDS.toNanos(context.config().heartbeatIntervalMs()) / 2,
-                context.random().nextLong() >>> 2);
         this.services = new WorkerServices(
-                inbox, context, timers, groups, writes, outbound, forwarding, userCode, saves, rounds, this::holdBack);
+                inbox, context, timers, groups, writes, outbound, forwarding, userCode, saves, this::holdBack);
         this.lifecycle = new Lifecycle(context, timers, groups, writes, services, saves, counters, this::place);
         this.downloads = new Downloads(context.transfers(), inbox, timers, groups, forwarding, lifecycle.installs());
         this.early = new EarlyRequests(lifecycle, groups, userCode, timers);
@@ -206,7 +198,6 @@ public final class StepWorker implements EngineAgent {
     }
 
     private int flush() {
-        rounds.ask();
         outbound.flush();
         if (!outbound.dropped().isEmpty()) {
             outbound.dropped().forEach(groups.leaders()::onUnreachable);
@@ -291,9 +282,6 @@ public final class StepWorker implements EngineAgent {
             return;
         }
         if (replica.isFrom(message, batch.fromHost, batch.fromStore, batch.isFirstStore)) {
-            if (message instanceof Message.HeartbeatResponse response) {
-                rounds.onResponse(batch.fromHost, response);
-            }
             groups.guarded(replica, (r, now) -> r.onMessage(message, now));
         } else if (replica.isForFormer(message, batch.fromHost)) {
             groups.guarded(replica, (r, now) -> r.onMessageForFormer(message, now));
@@ -323,17 +311,13 @@ public final class StepWorker implements EngineAgent {
             saves.onRoom();
         } else if (report instanceof Report.Range range) {
             groups.onRange(range);
-        } else if (report instanceof Report.Terms terms) {
-            rounds.onAnswer(terms.fromHost(), terms.at(), timers.protocolNowNs());
         } else if (report instanceof Report.Unreachable lost) {
-            rounds.forget(lost.hostId());
             groups.leaders().onUnreachable(lost.hostId());
             forwarding.onLost(lost.hostId());
             elsewhere.onUnreachable(lost.hostId());
         } else if (report instanceof Report.AnswersLost lost) {
             forwarding.onLost(lost.hostId());
         } else if (report instanceof Report.Connected connected) {
-            rounds.forget(connected.hostId());
             Long pin = context.pins().durablePin(connected.hostId());
             if (pin != null && number == 0) {
                 outbound.send(connected.hostId(), new HostMessage.Pinned(pin));
@@ -429,7 +413,6 @@ public final class StepWorker implements EngineAgent {
             context.hostNews().accept(outbound);
         }
         orphans.lookAround(timers.nowNs());
-        rounds.forgetAllBut(groups.count(), groupId -> groups.find(groupId) != null);
         saves.onRoom();
         uploads.lookAround();
         downloads.lookAround();

@@ -46,7 +46,6 @@ final class WorkerServices implements ReplicaServices {
     private final Forwarding forwarding;
     private final UserCode userCode;
     private final Saves saves;
-    private final SharedRounds rounds;
     private final BiPredicate<Request, FlotillaException> holdBack;
     private final boolean applyWithStep;
 
@@ -64,7 +63,6 @@ final class WorkerServices implements ReplicaServices {
             Forwarding forwarding,
             UserCode userCode,
             Saves saves,
-            SharedRounds rounds,
             BiPredicate<Request, FlotillaException> holdBack) {
         this.inbox = inbox;
         this.context = context;
@@ -75,7 +73,6 @@ final class WorkerServices implements ReplicaServices {
         this.forwarding = forwarding;
         this.userCode = userCode;
         this.saves = saves;
-        this.rounds = rounds;
         this.holdBack = holdBack;
         this.applyWithStep = context.config().applyWithStep();
     }
@@ -83,16 +80,6 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void send(String hostId, Message message) {
         outbound.send(hostId, message);
-    }
-
-    @Override
-    public void send(String hostId, Message.Heartbeat heartbeat) {
-        rounds.send(hostId, heartbeat, timers.protocolNowNs());
-    }
-
-    @Override
-    public void onTerm() {
-        context.terms().onTerm();
     }
 
     @Override

@@ -42,9 +42,6 @@ public final class Replica {
     private final SnapshotOffers offers;
     private final StatusPublisher status;
     private RoleKind lastRole = RoleKind.FOLLOWER;
-    /** The term of what has left so far. */
-    private long toldTerm = -1;
-
     private @Nullable String failure;
     /** Its state machine is made anew meanwhile: it votes and takes entries, and does nothing else. */
     private boolean recovering;
@@ -310,10 +307,6 @@ public final class Replica {
     }
 
     private void carryOut(Update update) {
-        if (raft.term() != toldTerm) {
-            toldTerm = raft.term();
-            services.onTerm();
-        }
         if (update.leadershipChanged) {
             onLeadership();
         }
@@ -324,9 +317,7 @@ public final class Replica {
         for (int i = 0; i < update.messages.size(); i++) {
             Message message = update.messages.get(i);
             String host = hostOf(message.to());
-            if (message instanceof Message.Heartbeat heartbeat && !host.isEmpty()) {
-                services.send(host, heartbeat);
-            } else if (!host.isEmpty()) {
+            if (!host.isEmpty()) {
                 services.send(host, message);
             }
         }

@@ -25,12 +25,6 @@ public interface ReplicaServices {
     /** Queues a message for the host that holds {@code message.to()}. */
     void send(String hostId, Message message);
 
-    /** Sends a heartbeat of this leader; perhaps together with those of other groups, which then are answered as one. */
-    void send(String hostId, Message.Heartbeat heartbeat);
-
-    /** The replica is in another term than before: called before anything leaves in it. */
-    void onTerm();
-
     /** Adds a write to the turn's batch. */
     void save(LogWrite write);
 

@@ -42,7 +42,6 @@ final class StillWorker {
                         new StoreSilence(1),
                         new ProposalLimit(1 << 20, new MemoryBudget(1 << 20)),
                         new Pins("h1", 1),
-                        new TermChanges(1),
                         outbound -> {},
                         GroupEvents.NONE,
                         new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>())));
