@@ -146,4 +146,23 @@ public abstract sealed class FlotillaException extends RuntimeException {
             super(Outcome.NOT_APPLIED, message, cause, true);
         }
     }
+
+    /** The command was applied, but its result cannot be delivered. Do not propose it again. */
+    public static final class ResultUnavailable extends FlotillaException {
+        public ResultUnavailable(String message) {
+            super(Outcome.APPLIED, message, null, false);
+        }
+    }
+
+    /** A conditional membership change expected another membership index. Read the membership and decide again. */
+    public static final class MembershipChanged extends FlotillaException {
+        public MembershipChanged(Outcome outcome, long groupId, long expectedIndex, long actualIndex) {
+            super(
+                    outcome,
+                    "the membership of group " + groupId + " has index " + actualIndex + ", not the expected "
+                            + expectedIndex + "; read it again with NodeHost.membership",
+                    null,
+                    false);
+        }
+    }
 }

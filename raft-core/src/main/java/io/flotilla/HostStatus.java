@@ -38,12 +38,17 @@ final class HostStatus {
     }
 
     private static boolean serves(ReplicaHandle handle) {
-        return handle.status().isReady() && !handle.isStuck();
+        return handle.isRemoved() || (handle.status().isReady() && !handle.isStuck());
     }
 
     String words() {
         List<String> problems = problems();
-        return problems.isEmpty() ? "ok: " + replicas.all().size() + " groups" : String.join("\n", problems);
+        return problems.isEmpty()
+                ? "ok: "
+                        + replicas.all().stream()
+                                .filter(handle -> !handle.isRemoved())
+                                .count() + " groups"
+                : String.join("\n", problems);
     }
 
     private List<String> problems() {
@@ -71,7 +76,7 @@ final class HostStatus {
             }
         });
         replicas.all().forEach(handle -> {
-            if (!handle.words().equals(OK) && !handle.isStuck()) {
+            if (!handle.words().equals(OK) && !handle.isStuck() && !handle.isRemoved()) {
                 lines.add(
                         "[" + handle.config().groupId() + ":" + handle.config().replicaId() + "] " + handle.words());
             }

@@ -3,6 +3,7 @@ package io.flotilla;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
+import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotReader;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,9 +51,11 @@ final class MachineOpener {
         ManagedStateMachine machine = null;
         try {
             machine = factory.make(key.groupId(), key.replicaId());
-            return snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())
-                    ? recover(key, machine, snapshot, stop)
-                    : new ReplicaMachine(machine, appliedIndex(machine.open(stop), snapshot));
+            if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {
+                return recover(key, machine, snapshot, stop);
+            }
+            long commandIndex = machine.open(stop);
+            return new ReplicaMachine(machine, appliedIndex(commandIndex, snapshot), commandIndex);
         } catch (Throwable e) { // whatever user code throws
             if (machine != null) {
                 close(key, machine);
@@ -66,6 +70,17 @@ final class MachineOpener {
     /** A machine on disk knows its last command; behind that of a snapshot that it has taken over come entries that are none. */
     private static long appliedIndex(long opened, @Nullable SnapshotRecord snapshot) {
         return snapshot != null && opened >= snapshot.commandIndex() ? Math.max(opened, snapshot.index()) : opened;
+    }
+
+    /** Whether the snapshot file exists and its checksums match. Blocks. */
+    boolean isIntact(SnapshotRecord snapshot) {
+        try (StoredFile file = snapshots.open(snapshot.name())) {
+            new SnapshotReader(file).verify();
+            return true;
+        } catch (IOException e) {
+            LOG.warn("snapshot {} cannot be used: {}", snapshot.name(), e.toString());
+            return false;
+        }
     }
 
     private ReplicaMachine recover(ReplicaKey key, ManagedStateMachine machine, SnapshotRecord record, StopSignal stop)
@@ -161,5 +176,13 @@ final class MachineOpener {
         } catch (Throwable e) { // whatever user code throws, its replica has stopped and its host goes on
             LOG.warn("{} closing the state machine: {}", key, e.toString());
         }
+    }
+
+    /** Closes a replica's state machine now, or when its current call returns. Completes when no call is left in it. */
+    static CompletableFuture<@Nullable Void> release(ReplicaHandle handle) {
+        if (!handle.machine().closeWhenIdle(() -> close(handle.key(), handle.machine()::close))) {
+            LOG.warn("{} state machine is still busy; it will be closed when the call returns", handle.key());
+        }
+        return handle.machine().released();
     }
 }

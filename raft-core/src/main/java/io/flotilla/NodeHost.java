@@ -1,7 +1,6 @@
 package io.flotilla;
 
 import io.flotilla.config.GroupConfig;
-import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.FileDirectoryGuard;
@@ -10,19 +9,17 @@ import io.flotilla.engine.Invitation;
 import io.flotilla.engine.JvmFlags;
 import io.flotilla.engine.SplitMixRandom;
 import io.flotilla.engine.SystemClock;
-import io.flotilla.model.AdvertisedAddress;
-import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
-import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
-import io.flotilla.request.Proposal;
+import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
-import io.flotilla.request.ReconfigureRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
@@ -70,6 +67,7 @@ public final class NodeHost implements AutoCloseable {
     private final Replicas replicas = new Replicas();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final ReplicaLifecycle lifecycle;
+    private final RequestAdmission requests;
     private final HostStatus status;
     private final AgentRunner.@Nullable Running monitor;
 
@@ -89,12 +87,14 @@ public final class NodeHost implements AutoCloseable {
             this.transport = made;
             running = new Engine(config, store, made, clock, random, events());
             this.engine = running;
-            this.lifecycle = new ReplicaLifecycle(config, engine, new ReplicaStarter(config, store, engine), replicas);
+            this.lifecycle =
+                    new ReplicaLifecycle(config, engine, new ReplicaCatalog(store, engine.snapshots()), replicas);
+            this.requests = new RequestAdmission(config.hostId(), engine, lifecycle, replicas);
             this.status = new HostStatus(config.hostId(), engine, transport, lifecycle, replicas);
             this.monitor = monitor(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
             if (running != null) {
-                running.close(List.of());
+                running.close(CompletableFuture.completedFuture(null), List.of());
                 throw e;
             }
             if (made != null) {
@@ -180,17 +180,17 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Starts the replica of a group that was started on this host before; the record says everything else. See {@link
+     * Starts the replica of a group that was started on this host before; it gets the settings of its last start. See {@link
      * #startReplica(GroupConfig, StateMachineFactory)}.
      *
      * @throws FlotillaException.InvalidRequest if the group was never started here
      */
     public void startReplica(long groupId, StateMachineFactory factory) {
         requireOpen();
-        startReplica(GroupConfig.restart(groupId, lifecycle.recordedReplica(groupId)), factory);
+        startReplica(lifecycle.recordedSettings(groupId), factory);
     }
 
-    /** Stops this host's replica of a group, without leaving the group. Completes when its state machine is closed. */
+    /** Stops this host's replica of a group, without leaving the group, or cancels a pending start or join. Completes when its state machine is closed. */
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
         requireOpen();
         return lifecycle.stop(groupId);
@@ -215,7 +215,7 @@ public final class NodeHost implements AutoCloseable {
      */
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
         Objects.requireNonNull(payload, "payload");
-        return proposeCopy(groupId, payload.length, payload, null, 0, timeout, Routing.FORWARD);
+        return requests.propose(groupId, payload.length, payload, null, 0, timeout, Routing.FORWARD);
     }
 
     /** Proposes {@code length} bytes of {@code buffer} from {@code offset}; they are copied before the call returns. */
@@ -224,61 +224,7 @@ public final class NodeHost implements AutoCloseable {
         Objects.requireNonNull(buffer, "buffer");
         Objects.requireNonNull(routing, "routing");
         buffer.boundsCheck(offset, length);
-        return proposeCopy(groupId, length, null, buffer, offset, timeout, routing);
-    }
-
-    private CompletableFuture<ProposalResult> proposeCopy(
-            long groupId,
-            int length,
-            byte @Nullable [] payload,
-            @Nullable DirectBuffer buffer,
-            int offset,
-            Duration timeout,
-            Routing routing) {
-        if (length > Limits.MAX_PAYLOAD_BYTES) {
-            return CompletableFuture.failedFuture(
-                    new FlotillaException.PayloadTooBig(length, Limits.MAX_PAYLOAD_BYTES));
-        }
-        long timeoutNs = Request.timeoutNs(timeout);
-        ReplicaHandle handle = replicas.get(groupId);
-        FlotillaException refusal = refusal(timeout);
-        if (refusal == null && handle == null && routing == Routing.LOCAL_ONLY) {
-            refusal = new FlotillaException.UnknownGroup(groupId);
-        }
-        if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
-        }
-        if (handle == null) {
-            Proposal distant = new Proposal(groupId, copy(length, payload, buffer, offset), timeoutNs, routing);
-            if (!engine.offerDistant(distant)) {
-                distant.completeExceptionally(new FlotillaException.Busy(
-                        "too many proposals for groups that have no replica on this host are under way; back off"));
-            }
-            return distant;
-        }
-        if (engine.isStoreFull()) {
-            return CompletableFuture.failedFuture(
-                    new FlotillaException.Busy("the disk of this host's log store is full; make space"));
-        }
-        if (!handle.admit(ProposalBatcher.weight(length))) {
-            return CompletableFuture.failedFuture(handle.busy());
-        }
-        Proposal proposal = new Proposal(groupId, copy(length, payload, buffer, offset), timeoutNs, routing);
-        if (!engine.worker(handle.worker()).offer(proposal)) {
-            handle.release(ProposalBatcher.weight(length));
-            proposal.completeExceptionally(inboxFull());
-        }
-        return proposal;
-    }
-
-    private static byte[] copy(int length, byte @Nullable [] payload, @Nullable DirectBuffer buffer, int offset) {
-        byte[] copy = new byte[length];
-        if (payload != null) {
-            System.arraycopy(payload, 0, copy, 0, length);
-        } else if (buffer != null) {
-            buffer.getBytes(offset, copy);
-        }
-        return copy;
+        return requests.propose(groupId, length, null, buffer, offset, timeout, routing);
     }
 
     /**
@@ -287,7 +233,7 @@ public final class NodeHost implements AutoCloseable {
      */
     public CompletableFuture<@Nullable Object> read(long groupId, Object query, Duration timeout) {
         Objects.requireNonNull(query, "query");
-        return submit(new ReadRequest(groupId, query, Request.timeoutNs(timeout)), timeout);
+        return requests.submit(new ReadRequest(groupId, query, Request.timeoutNs(timeout)), timeout);
     }
 
     /**
@@ -300,19 +246,19 @@ public final class NodeHost implements AutoCloseable {
     public @Nullable Object staleRead(long groupId, Object query) {
         Objects.requireNonNull(query, "query");
         requireOpen();
-        ReplicaHandle handle = handle(groupId);
+        ReplicaHandle handle = requests.member(groupId);
+        if (engine.isSplitBrain()) {
+            throw ReplicaStarter.takesNoPart(config.hostId(), String.valueOf(engine.failure()));
+        }
         if (handle.isStuck()) {
             throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, handle.words(), null);
         }
         try {
             return handle.machine().lookup(query);
         } catch (FlotillaException e) {
-            throw e;
+            throw handle.machine().isClosed() ? handle.lookupFailure(e) : e;
         } catch (Throwable e) { // whatever user code throws, as for a read
-            if (handle.info().role().equals("installing")) {
-                throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, handle.words(), e);
-            }
-            throw new FlotillaException.LookupFailed(e);
+            throw handle.lookupFailure(e);
         }
     }
 
@@ -321,7 +267,8 @@ public final class NodeHost implements AutoCloseable {
      * member's host.
      */
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, long targetReplicaId, Duration timeout) {
-        return submit(new TransferRequest(groupId, targetReplicaId, Request.timeoutNs(timeout), false), timeout);
+        return requests.submit(
+                new TransferRequest(groupId, targetReplicaId, Request.timeoutNs(timeout), false), timeout);
     }
 
     /** As {@link #transferLeadership(long, long, Duration)}, to the voter on a host. */
@@ -342,55 +289,70 @@ public final class NodeHost implements AutoCloseable {
      * others. One operation that can be repeated: to ask for what is under way waits for it, to ask for what is done completes at once, and a target that
      * comes early enough takes the place of the one before. A host that has lost its disk and is named again is replaced by a new replica.
      *
+     * <p>A learner never receives the entry that removes it. If it is called on a learner that {@code target} leaves out,
+     * this method therefore fails with outcome {@link Outcome#UNKNOWN}.
+     *
      * @param target every host that shall be a member, by hostId; at least one voter
      * @return completes with the membership that it led to; fails with {@link FlotillaException.DeadlineExceeded} while the change goes on, naming who is
      *     missing, and with {@link FlotillaException.Busy} when another change has taken its place
      */
     public CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
-        if (target.size() > Limits.MAX_MEMBERS
-                || target.values().stream().noneMatch(spec -> spec.role() == MemberRole.VOTER)) {
-            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest("group " + groupId
-                    + " needs at least one voter and at most " + Limits.MAX_MEMBERS + " members, not " + target));
-        }
-        for (Map.Entry<String, MemberSpec> host : target.entrySet()) {
-            String address = host.getValue().address();
-            String problem = address.isEmpty() ? null : AdvertisedAddress.problem(address);
-            if (problem != null) {
-                return CompletableFuture.failedFuture(
-                        new FlotillaException.InvalidRequest("host " + host.getKey() + ": " + problem));
-            }
-        }
-        return submit(new ReconfigureRequest(groupId, new TreeMap<>(target), Request.timeoutNs(timeout)), timeout);
-    }
-
-    /** Adds a voter, or says where it is now. See {@link #reconfigure}. */
-    public CompletableFuture<Membership> addMember(long groupId, String hostId, String address, Duration timeout) {
-        return reconfigure(groupId, targetWith(groupId, hostId, MemberSpec.voter(address)), timeout);
+        return requests.change(
+                groupId, new MembershipEdit.Replace(new TreeMap<>(target), MembershipEdit.ANY_INDEX), timeout);
     }
 
     /**
-     * Removes the member on a host. See {@link #reconfigure}.
+     * As {@link #reconfigure(long, Map, Duration)}, but only if the membership has not changed since it was read. Use this
+     * whenever {@code target} is computed from the current members.
      *
-     * @throws FlotillaException.InvalidRequest if the host has no member of the group, or the last voter
+     * @param expectedMembershipIndex the index returned by {@link #membership}, at least 0. Every step of a change has a
+     *     new index, so read it again before a retry
+     * @return fails with {@link FlotillaException.MembershipChanged} if the group's membership has another index
      */
-    public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
-        return reconfigure(groupId, targetWith(groupId, hostId, null), timeout);
+    public CompletableFuture<Membership> reconfigure(
+            long groupId, Map<String, MemberSpec> target, long expectedMembershipIndex, Duration timeout) {
+        if (expectedMembershipIndex < 0) {
+            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
+                    "expectedMembershipIndex must be at least 0, not " + expectedMembershipIndex));
+        }
+        return requests.change(
+                groupId, new MembershipEdit.Replace(new TreeMap<>(target), expectedMembershipIndex), timeout);
     }
 
-    private Map<String, MemberSpec> targetWith(long groupId, String hostId, @Nullable MemberSpec spec) {
-        Map<String, MemberSpec> target = new TreeMap<>();
-        handle(groupId).membership().members().values().forEach(member -> {
-            if (member.target() != MemberRole.LEAVING) {
-                target.put(member.hostId(), new MemberSpec(member.target(), ""));
-            }
-        });
-        if (spec != null) {
-            target.put(hostId, spec);
-        } else if (target.remove(hostId) == null) {
-            throw new FlotillaException.InvalidRequest("host \"" + hostId + "\" has no member of group " + groupId
-                    + "; members are on " + target.keySet());
-        }
-        return target;
+    /**
+     * Reads the committed membership and its log index. The read is linearizable: it reflects every change that completed
+     * before the call, on any host. It needs a quorum.
+     */
+    public CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
+        return requests.submit(new MembershipRequest(groupId, Request.timeoutNs(timeout)), timeout);
+    }
+
+    /**
+     * Adds a voter to the leader's current membership, promotes a learner, or updates a voter's address. Cancels a pending
+     * removal of that host, and leaves pending changes of other hosts in place. Completes when the host is a voter. See
+     * {@link #reconfigure(long, Map, Duration)} for errors.
+     *
+     * @param address {@code host:port}, or empty to keep the known address
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
+    public CompletableFuture<Membership> addMember(long groupId, String hostId, String address, Duration timeout) {
+        Objects.requireNonNull(hostId, "hostId");
+        handle(groupId);
+        return requests.change(groupId, new MembershipEdit.OneHost(hostId, MemberSpec.voter(address)), timeout);
+    }
+
+    /**
+     * Removes a host from the leader's current membership. Cancels a pending addition of that host, and leaves pending
+     * changes of other hosts in place. See {@link #reconfigure(long, Map, Duration)} for errors.
+     *
+     * @return fails with {@link FlotillaException.InvalidRequest} if the host is the last voter or not a member
+     * @throws FlotillaException.InvalidRequest instead, if this host can tell at once that the other is not a member: it is
+     *     the leader, or it follows one and has never heard of that host id
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
+    public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
+        requests.requirePossibleMember(handle(groupId), Objects.requireNonNull(hostId, "hostId"));
+        return requests.change(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
     }
 
     /**
@@ -401,25 +363,25 @@ public final class NodeHost implements AutoCloseable {
      * FlotillaException.DeadlineExceeded} after {@code timeout}; it may still be made then.
      */
     public CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {
-        return submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)), timeout);
+        return requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)), timeout);
     }
 
     /**
-     * Copies the newest snapshot of this host's replica, made now if there is none, to a file that appears whole, in the place of an older one, or not at all. To have
-     * everything in it, ask for a {@link #snapshot} first. {@link StoppedHost#importSnapshot} begins a group with it. Blocks.
+     * Takes a snapshot of the local replica and writes it to a file, which is replaced atomically. Blocks.
      *
-     * @param file in a directory that exists
-     * @throws FlotillaException.SnapshotFailed if none can be made, or it cannot be copied
+     * <p>If a quorum answers within five election timeouts, the export contains every write that was acknowledged before
+     * the call. Otherwise it contains everything applied locally. {@link SnapshotInfo#linearizable} says which. Restore it
+     * with {@link StoppedHost#importSnapshot}.
+     *
+     * @param file a path in an existing directory
+     * @throws FlotillaException.SnapshotFailed if the snapshot cannot be taken or copied; {@code file} is unchanged
+     * @throws FlotillaException.Unavailable if the replica is quarantined
      */
     public SnapshotInfo exportSnapshot(long groupId, Path file) {
         Objects.requireNonNull(file, "file");
         EngineThreads.requireOutside("exportSnapshot");
         requireOpen();
-        ReplicaHandle handle = handle(groupId);
-        if (handle.snapshot() == null) {
-            engine.await(snapshot(groupId, Limits.MAX_TIMEOUT), Limits.MAX_TIMEOUT);
-        }
-        return SnapshotExport.copyNewest(engine.snapshots(), handle, file);
+        return SnapshotExport.export(engine, requests, groupId, file);
     }
 
     /** Who leads, as this host's replica knows it. */
@@ -429,7 +391,7 @@ public final class NodeHost implements AutoCloseable {
 
     /** Completes when this host's replica takes part and knows a leader that has committed in its term (reads and writes can be served). */
     public CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
-        return submit(new ReadyRequest(groupId, Request.timeoutNs(timeout)), timeout);
+        return requests.submit(new ReadyRequest(groupId, Request.timeoutNs(timeout)), timeout);
     }
 
     /** One replica in figures. */
@@ -510,18 +472,26 @@ public final class NodeHost implements AutoCloseable {
         if (!lifecycle.close()) {
             return;
         }
+        boolean interrupted = Thread.interrupted();
         if (monitor != null) {
             monitor.stop(MONITOR_STOP_MS);
         }
         List<Runnable> closing = new ArrayList<>();
         replicas.all().forEach(handle -> handle.machine().stopSaving());
-        replicas.all().forEach(handle -> closing.add(() -> lifecycle.closeMachine(handle)));
+        replicas.all()
+                .forEach(handle -> closing.add(() -> {
+                    var unused = MachineOpener.release(handle);
+                }));
         try {
-            if (engine.close(closing)) {
+            if (engine.close(lifecycle.startsEnded(), closing)) {
                 release(directory);
             }
         } finally {
+            lifecycle.abandonStops();
             closed.countDown();
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
@@ -531,39 +501,6 @@ public final class NodeHost implements AutoCloseable {
         } catch (IOException e) {
             throw new java.io.UncheckedIOException("the lock of the data directory cannot be given back", e);
         }
-    }
-
-    private <T, R extends CompletableFuture<T> & Request> CompletableFuture<T> submit(R request, Duration timeout) {
-        FlotillaException refusal = refusal(timeout);
-        long groupId = request.groupId();
-        if (refusal == null && replicas.get(groupId) == null && !lifecycle.isJoining(groupId)) {
-            refusal = new FlotillaException.UnknownGroup(groupId);
-        }
-        if (refusal != null) {
-            request.completeExceptionally(refusal);
-        } else if (!engine.worker(engine.workerOf(groupId)).offer(request)) {
-            request.completeExceptionally(inboxFull());
-        }
-        return request;
-    }
-
-    private @Nullable FlotillaException refusal(Duration timeout) {
-        if (lifecycle.isClosed()) {
-            return new FlotillaException.Stopped(Outcome.NOT_APPLIED, "host " + config.hostId() + " is closed");
-        }
-        String failure = engine.failure();
-        if (failure != null) {
-            return ReplicaStarter.takesNoPart(config.hostId(), failure);
-        }
-        if (timeout.isNegative() || timeout.isZero()) {
-            return new FlotillaException.DeadlineExceeded(
-                    Outcome.NOT_APPLIED, "the timeout " + timeout + " is over before it begins; it must be positive");
-        }
-        return null;
-    }
-
-    private static FlotillaException inboxFull() {
-        return new FlotillaException.Busy("the inbox of the group's worker is full; back off");
     }
 
     private ReplicaHandle handle(long groupId) {

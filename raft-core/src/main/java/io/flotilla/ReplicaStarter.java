@@ -3,10 +3,8 @@ package io.flotilla;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.MembershipCodec;
 import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.GroupRecord;
-import io.flotilla.codec.StoredRecord.MembershipsRecord;
-import io.flotilla.codec.StoredRecord.QuarantineRecord;
-import io.flotilla.codec.StoredRecord.RemovedRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -18,6 +16,7 @@ import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.HardState;
+import io.flotilla.model.HostIds;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
@@ -26,25 +25,16 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.raft.InitialState;
-import io.flotilla.replica.NoMachine;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.rsm.NoMachine;
 import io.flotilla.rsm.ReplicaMachine;
-import io.flotilla.spi.LogDb;
-import io.flotilla.spi.LogDbException;
-import io.flotilla.spi.RecoveredLog;
-import io.flotilla.spi.SnapshotStorage;
-import io.flotilla.spi.StoredReplica;
-import io.flotilla.spi.WriteBatch;
+import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
-import io.flotilla.statemachine.managed.ManagedStateMachine;
-import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -53,311 +43,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides how a replica starts: for the first time, with the founding membership as entry 1 of term 1, or from what its store
- * recorded, which the configuration must not contradict. Guarded by its NodeHost.
+ * Prepares a replica for its step worker: checks the configuration against the stored records and opens the state
+ * machine. Methods block and run user code. They hold no lock, and may run concurrently for different groups.
  */
 final class ReplicaStarter {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStarter.class);
+    private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(30);
 
     private final NodeHostConfig config;
-    private final LogDb store;
     private final Engine engine;
+    private final ReplicaCatalog catalog;
     private final MachineOpener machines;
-    private final Map<Long, GroupRecord> records = new TreeMap<>();
-    /** By group: the newest snapshot of its replica here. */
-    private final Map<Long, SnapshotRecord> snapshots = new TreeMap<>();
-    /** By group: what its replica here must go on from. */
-    private final Map<Long, InitialState> restarts = new TreeMap<>();
-    /** Of the group looked at last. Thousands of groups have few different memberships, and equal ones in a row share one object. */
-    private @Nullable Membership lastMembership;
 
-    private @Nullable List<MembershipEntry> lastFounding;
-    /** By group: the newest replica here that the group has removed. */
-    private final Map<Long, Long> removed = new TreeMap<>();
-    /** Groups whose replica here is on its way out. */
-    private final Set<Long> stopping = new TreeSet<>();
-    /** By group: why its replica here takes no part, as recorded when the host was opened. */
-    private final Map<Long, String> quarantines = new TreeMap<>();
-    /** Groups whose replica here failed in this run: what it had in memory is not trusted. */
-    private final Set<Long> untrusted = new TreeSet<>();
-    /** Those of them whose machine on disk failed to sync. */
-    private final Set<Long> unsynced = new TreeSet<>();
+    /** A replica with an open state machine. Its entry belongs in the catalog once the command is issued. */
+    record Prepared(ReplicaCatalog.Entry entry, Control.Start command) {}
 
-    /** Deletes the snapshots that no record names. */
-    ReplicaStarter(NodeHostConfig config, LogDb store, Engine engine) {
+    ReplicaStarter(NodeHostConfig config, Engine engine, ReplicaCatalog catalog) {
         this.config = config;
-        this.store = store;
-        this.machines = new MachineOpener(engine.snapshots(), config.directory().resolve("recovering"));
         this.engine = engine;
-        for (Map.Entry<String, byte[]> entry : store.records().entrySet()) {
-            if (HostIdentity.isGroupKey(entry.getKey())) {
-                GroupRecord group = readRecord(entry.getKey(), entry.getValue());
-                records.put(group.groupId(), group);
-                if (hasJoined(group)) {
-                    engine.onJoined();
-                }
-            } else if (HostIdentity.isRemovedKey(entry.getKey())) {
-                RemovedRecord gone = HostIdentity.decode(entry.getKey(), entry.getValue(), RemovedRecord.class);
-                removed.put(gone.groupId(), gone.replicaId());
-            } else if (HostIdentity.isQuarantineKey(entry.getKey())) {
-                QuarantineRecord record = HostIdentity.decode(entry.getKey(), entry.getValue(), QuarantineRecord.class);
-                quarantines.put(record.groupId(), record.reason());
-            } else if (HostIdentity.isMembershipsKey(entry.getKey())) {
-                // Read below, with the log of its replica; damage is told even where that is gone.
-                HostIdentity.decode(entry.getKey(), entry.getValue(), MembershipsRecord.class);
-            } else if (HostIdentity.isSnapshotKey(entry.getKey())) {
-                SnapshotRecord record = HostIdentity.decode(entry.getKey(), entry.getValue(), SnapshotRecord.class);
-                snapshots.put(record.groupId(), record);
-            }
-        }
-        deleteUnrecorded(engine.snapshots());
-        for (RecoveredLog log : store.recovered()) {
-            GroupRecord group = records.get(log.key().groupId());
-            if (group != null && group.replicaId() == log.key().replicaId()) {
-                restarts.put(log.key().groupId(), restart(group, log, store.records()));
-            }
+        this.catalog = catalog;
+        this.machines = new MachineOpener(engine.snapshots(), config.directory().resolve("recovering"));
+        if (catalog.all().stream().anyMatch(entry -> ReplicaCatalog.hasJoined(entry.group))) {
+            engine.onJoined();
         }
     }
 
-    private InitialState restart(GroupRecord group, RecoveredLog log, Map<String, byte[]> records) {
-        return new InitialState(log.hardState(), log.terms(), log.lastWriteId(), membershipsOf(group, log, records), 0);
-    }
-
-    private void deleteUnrecorded(SnapshotStorage storage) {
-        Set<String> recorded = new TreeSet<>();
-        snapshots.values().forEach(record -> recorded.add(record.name()));
-        try {
-            for (String name : storage.names()) {
-                if (!recorded.contains(name)) {
-                    storage.delete(name);
-                }
-            }
-        } catch (IOException e) { // they take space, no more
-            LOG.warn("snapshots that nobody needs cannot be deleted: {}", e.toString());
-        }
-    }
-
-    /** What the store recorded, without what its log contradicts: a group that never changed has its founding membership alone. */
-    private List<MembershipEntry> membershipsOf(GroupRecord group, RecoveredLog log, Map<String, byte[]> records) {
-        List<MembershipEntry> recorded = recordedMemberships(group, log, records);
-        return recorded.isEmpty() ? founding(group.founding()) : recorded;
-    }
-
-    /** As {@link #membershipsOf}; empty for the founding one. */
-    static List<MembershipEntry> recordedMemberships(GroupRecord group, RecoveredLog log, Map<String, byte[]> records) {
-        String key = HostIdentity.membershipsKey(group.groupId());
-        byte[] bytes = records.get(key);
-        if (bytes == null) {
-            return hasJoined(group) ? List.of(new MembershipEntry(0, 0, group.founding())) : List.of();
-        }
-        MembershipsRecord record = HostIdentity.decode(key, bytes, MembershipsRecord.class);
-        List<MembershipEntry> entries = record.entries().stream()
-                .filter(entry -> entry.index() < log.terms().firstIndex()
-                        || entry.term() == log.terms().termAt(entry.index()))
-                .toList();
-        return record.groupUid() == group.groupUid() ? entries : List.of();
-    }
-
-    /** As entry 1 of term 1. Thousands of groups have few different ones, and equal ones in a row share one object. */
-    private List<MembershipEntry> founding(Membership membership) {
-        List<MembershipEntry> last = lastFounding;
-        if (last == null || !last.get(0).membership().equals(membership)) {
-            last = List.of(new MembershipEntry(1, 1, membership));
-            lastFounding = last;
-        }
-        return last;
-    }
-
-    private GroupRecord readRecord(String key, byte[] bytes) {
-        GroupRecord record = HostIdentity.decode(key, bytes, GroupRecord.class);
-        return new GroupRecord(
-                record.groupId(), record.replicaId(), record.groupUid(), record.kindCode(), shared(record.founding()));
-    }
-
-    /** Makes everything a step worker needs to take the replica. Blocks while the state machine opens. */
-    Control.Start prepare(GroupConfig group, StateMachineFactory factory) {
+    /** Rejects a start that is impossible on this host, whatever is recorded. Does not block. */
+    void validate(GroupConfig group) {
         int heartbeatMs = config.engine().heartbeatIntervalMs();
         if (group.electionTimeoutMs() <= 2 * heartbeatMs) {
-            throw new FlotillaException.InvalidRequest("group " + group.groupId() + ": electionTimeoutMs ("
-                    + group.electionTimeoutMs() + ") must be more than twice the host's heartbeatIntervalMs ("
-                    + heartbeatMs + ")");
+            throw new FlotillaException.InvalidRequest(
+                    "group " + group.groupId() + ": electionTimeoutMs (" + group.electionTimeoutMs()
+                            + ") must be more than twice the host's heartbeatIntervalMs (" + heartbeatMs + ")");
         }
         String failure = engine.breakdown();
         if (failure != null) {
             throw takesNoPart(config.hostId(), failure);
         }
-        if (stopping.contains(group.groupId())) {
-            throw new FlotillaException.InvalidRequest("the replica of group " + group.groupId()
-                    + " on this host is stopping; wait for the future of stopReplica");
-        }
-        GroupRecord record = records.get(group.groupId());
-        GroupRecord wanted = record == null ? found(group, factory.kind()) : agree(record, group, factory.kind());
-        engine.addresses().onMembership(wanted.founding()); // it may have to meet them before it takes part
-        ReplicaKey key = new ReplicaKey(wanted.groupId(), wanted.replicaId());
-        if (untrusted.contains(key.groupId())) {
-            readAnew(key, wanted);
-        }
-        InitialState recovered = restarts.get(key.groupId());
-        if (record != null && recovered == null) {
-            throw new FlotillaException.Unavailable(
-                    Outcome.NOT_APPLIED, key + " is recorded, but its log is not in the store: it is damaged", null);
-        }
-        List<String> others = !hasJoined(wanted) && (recovered == null || isAsFounded(recovered))
-                ? otherHosts(wanted.founding())
-                : List.of();
-        String quarantine = quarantines.get(key.groupId());
-        if (quarantine != null && recovered != null) {
-            LOG.error("{} is quarantined and takes no part: {}", key, quarantine);
-            ManagedStateMachine none = new NoMachine(factory.kind(), quarantine);
-            return new Control.Start(
-                    handle(group, wanted, new ReplicaMachine(none, 0)), recovered, null, null, others, quarantine);
-        }
-        SnapshotRecord snapshot = snapshots.get(key.groupId());
-        ReplicaMachine machine = machines.open(key, factory, snapshot, () -> false);
-        MachineOpener.requireFit(key, machine, recovered == null ? null : recovered.terms());
-        ReplicaHandle handle = handle(group, wanted, machine);
-        WriteBatch.RecordWrite installed = null;
-        if (snapshot != null) {
-            SnapshotRecord own = snapshot.installed();
-            handle.publishSnapshot(own);
-            snapshots.put(key.groupId(), own);
-            installed = snapshot.installing() ? recordOf(snapshot) : null;
-        }
-        if (recovered != null) {
-            return new Control.Start(
-                    handle, recovered.withAppliedIndex(machine.appliedIndex()), null, installed, others, null);
-        }
-        return firstStart(key, wanted, handle, others);
-    }
-
-    /** A replica that failed begins with what the store has, as if the host were opened again. */
-    private void readAnew(ReplicaKey key, GroupRecord group) {
-        long groupId = key.groupId();
-        String failed = key + " failed since this host was opened";
-        if (unsynced.contains(groupId)) {
-            throw unavailable(failed + ", when its state machine was to sync, and no later sync can vouch for what that"
-                    + " one lost; it can be started when the host is opened again");
-        }
-        String note = HostIdentity.quarantineKey(groupId);
-        String snapshot = HostIdentity.snapshotKey(groupId);
-        StoredReplica stored;
-        try {
-            stored = store.recover(key, List.of(note, snapshot, HostIdentity.membershipsKey(groupId)));
-        } catch (LogDbException e) {
-            throw new FlotillaException.Unavailable(
-                    Outcome.NOT_APPLIED, failed + ", and its log cannot be read again: " + e.getMessage(), e);
-        }
-        if (stored == null) {
-            throw unavailable(failed + "; it can be started when the host is opened again");
-        }
-        byte[] quarantine = stored.records().get(note);
-        if (quarantine != null) {
-            throw unavailable(failed + " and is quarantined: "
-                    + HostIdentity.decode(note, quarantine, QuarantineRecord.class)
-                            .reason()
-                    + "; once that is mended, end it with NodeHost.resume, and start the replica again");
-        }
-        byte[] newest = stored.records().get(snapshot);
-        if (newest == null) {
-            snapshots.remove(groupId);
-        } else {
-            snapshots.put(groupId, HostIdentity.decode(snapshot, newest, SnapshotRecord.class));
-        }
-        RecoveredLog log = stored.log();
-        if (log == null) {
-            restarts.remove(groupId);
-        } else {
-            restarts.put(groupId, restart(group, log, stored.records()));
-        }
-        untrusted.remove(groupId);
-    }
-
-    private static FlotillaException unavailable(String message) {
-        return new FlotillaException.Unavailable(Outcome.NOT_APPLIED, message, null);
-    }
-
-    /**
-     * Makes the state machine anew of a replica that goes on from a snapshot of another host. Blocks as long as the machine takes to recover, and needs no guard.
-     *
-     * @param before the replica as it was; its machine is closed
-     * @param next where its log goes on
-     */
-    Control.Start recover(ReplicaHandle before, StateMachineFactory factory, InitialState next, StopSignal stop) {
-        SnapshotRecord snapshot = Objects.requireNonNull(before.snapshot());
-        ReplicaMachine machine = machines.open(before.key(), factory, snapshot, stop);
-        ReplicaHandle handle = new ReplicaHandle(
-                before.config(), before.groupUid(), before.worker(), before.membership(), machine, engine.memory());
-        handle.publishSnapshot(snapshot.installed());
-        return new Control.Start(
-                handle, next.withAppliedIndex(machine.appliedIndex()), null, recordOf(snapshot), List.of(), null);
-    }
-
-    private static WriteBatch.RecordWrite recordOf(SnapshotRecord snapshot) {
-        return new WriteBatch.RecordWrite(
-                HostIdentity.snapshotKey(snapshot.groupId()), RecordCodec.encode(snapshot.installed()));
-    }
-
-    /** The group has removed its replica here: it can only be joined anew. Nothing happens the second time, when another may have come. */
-    void onRemoved(ReplicaKey key) {
-        removed.merge(key.groupId(), key.replicaId(), Math::max);
-        GroupRecord record = records.get(key.groupId());
-        if (record != null && record.replicaId() == key.replicaId()) {
-            records.remove(key.groupId());
-            restarts.remove(key.groupId());
-            untrusted.remove(key.groupId());
-            unsynced.remove(key.groupId());
-            snapshots.remove(key.groupId());
-        }
-    }
-
-    /** True if the group has removed this replica or a later one of this host. */
-    boolean isRemoved(long groupId, long replicaId) {
-        return removed.getOrDefault(groupId, 0L) >= replicaId;
-    }
-
-    /** True if the group has a replica on record here. */
-    boolean isRecorded(long groupId) {
-        return records.containsKey(groupId);
-    }
-
-    /** As {@link #prepare}, for a group that has made this host its member: the replica begins with an empty log, and knows who invited it. */
-    Control.Start prepareInvited(Invitation invitation, GroupConfig group, StateMachineFactory factory) {
-        SortedMap<Long, Member> members = new TreeMap<>();
-        // Its host may have been met with another store before, which does not count any more.
-        members.put(
-                invitation.leaderId(),
-                Member.of(invitation.leaderHost(), MemberRole.VOTER).withStore(invitation.leaderStore()));
-        members.put(invitation.replicaId(), Member.of(config.hostId(), MemberRole.LEARNER));
-        Membership known = Membership.of(members, new TreeSet<>(), members.lastKey());
-        GroupRecord record = new GroupRecord(
-                invitation.groupId(),
-                invitation.replicaId(),
-                invitation.groupUid(),
-                factory.kind().code(),
-                known);
-        ReplicaKey key = new ReplicaKey(record.groupId(), record.replicaId());
-        ReplicaMachine machine = machines.open(key, factory, null, () -> false);
-        if (machine.appliedIndex() > 0) {
-            throw MachineOpener.refused(
-                    key,
-                    machine,
-                    key + " joins its group, but its state machine has data already, up to index "
-                            + machine.appliedIndex() + "; they are of another replica: remove them");
-        }
-        LogWrite bootstrap = new LogWrite(key, record.groupUid(), 1, HardState.EMPTY, 0, List.of(), 0);
-        records.put(record.groupId(), record);
-        return new Control.Start(
-                handle(group, record, machine),
-                new InitialState(HardState.EMPTY, new TermRuns(0, 0), 1, known, 0),
-                bootstrap,
-                new WriteBatch.RecordWrite(HostIdentity.groupKey(record.groupId()), RecordCodec.encode(record)),
-                List.of(),
-                null);
-    }
-
-    /** One that the group took in later is no founder, and knows at first only who invited it. */
-    private static boolean hasJoined(GroupRecord record) {
-        return !record.founding().voters().containsKey(record.replicaId());
     }
 
     static FlotillaException takesNoPart(String hostId, String failure) {
@@ -365,62 +87,127 @@ final class ReplicaStarter {
                 Outcome.NOT_APPLIED, "host " + hostId + " takes no part: " + failure, null);
     }
 
-    private ReplicaHandle handle(GroupConfig group, GroupRecord record, ReplicaMachine machine) {
-        return new ReplicaHandle(
-                group.withoutFounders().withReplicaId(record.replicaId()),
-                record.groupUid(),
-                engine.workerOf(group.groupId()),
-                record.founding(),
-                machine,
-                engine.memory());
+    /** Prepares an initial member of a new group, or a recorded replica. */
+    Prepared prepare(GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+        ReplicaCatalog.Entry entry = catalog.get(group.groupId());
+        Prepared prepared = entry == null ? bootstrap(group, factory, stop) : restart(entry, group, factory, stop);
+        GroupRecord record = prepared.entry.group;
+        engine.addresses().onMembership(record.founding());
+        if (!ReplicaCatalog.hasJoined(record)) {
+            engine.onBootstrapped(otherHosts(record.founding()));
+        }
+        return prepared;
     }
 
-    private Control.Start firstStart(ReplicaKey key, GroupRecord wanted, ReplicaHandle handle, List<String> others) {
-        EntryBlock block = EntryBlockBuilder.single(
-                EntryKind.MEMBERSHIP, MembershipCodec.encode(wanted.founding()), 1, 1, wanted.groupUid());
+    private Prepared bootstrap(GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+        requireInitialMember(group);
+        List<MembershipEntry> initial = catalog.initial(group.foundingMembership());
+        Membership members = initial.get(0).membership();
+        long groupUid = GroupUid.of(config.deployment(), group.groupId(), members);
+        ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
+                group.groupId(), group.replicaId(), groupUid, factory.kind().code(), members));
+        ReplicaMachine machine = machines.open(entry.key(), factory, null, stop);
+        MachineOpener.requireFit(entry.key(), machine, null);
+
+        EntryBlock block =
+                EntryBlockBuilder.single(EntryKind.MEMBERSHIP, MembershipCodec.encode(members), 1, 1, groupUid);
         HardState hardState = new HardState(1, 0, 1);
-        LogWrite bootstrap = new LogWrite(key, wanted.groupUid(), 1, hardState, 1, List.of(block), 0);
         TermRuns terms = new TermRuns(0, 0);
         terms.append(1, 1, 1);
-        records.put(wanted.groupId(), wanted);
-        return new Control.Start(
-                handle,
-                new InitialState(hardState, terms, 1, founding(wanted.founding()), 0),
-                bootstrap,
-                new WriteBatch.RecordWrite(HostIdentity.groupKey(wanted.groupId()), RecordCodec.encode(wanted)),
-                others,
-                null);
+        return prepared(
+                entry,
+                handle(group, entry.group, machine),
+                new InitialState(hardState, terms, 1, initial, 0),
+                new LogWrite(entry.key(), groupUid, 1, hardState, 1, List.of(block), 0));
     }
 
-    private GroupRecord found(GroupConfig group, StateMachineKind kind) {
-        if (removed.containsKey(group.groupId())) {
-            throw new FlotillaException.InvalidRequest("group " + group.groupId() + " has removed its replica "
-                    + removed.get(group.groupId())
-                    + " on this host, which never comes back; to become a member again, join (GroupConfig.joining)");
+    private void requireInitialMember(GroupConfig group) {
+        long removed = catalog.removedReplica(group.groupId());
+        if (removed != 0) {
+            throw new FlotillaException.InvalidRequest("replica " + removed + " of group " + group.groupId()
+                    + " was removed from this host; rejoin with GroupConfig.joining");
         }
         if (group.founders() == null) {
             throw neverStarted(group.groupId());
         }
-        Membership founding = shared(group.foundingMembership());
-        String host = founding.voters().get(group.replicaId());
+        requireValidHosts(group);
+        String host = group.founders().get(group.replicaId());
         if (!config.hostId().equals(host)) {
             throw new FlotillaException.InvalidRequest("replica " + group.replicaId() + " of group " + group.groupId()
                     + " belongs to host \"" + host + "\", this is host \"" + config.hostId() + "\"");
         }
-        long groupUid = GroupUid.of(config.deployment(), group.groupId(), founding);
-        return new GroupRecord(group.groupId(), group.replicaId(), groupUid, kind.code(), founding);
     }
 
-    private Membership shared(Membership membership) {
-        Membership last = lastMembership;
-        if (last != null && last.equals(membership)) {
-            return last;
+    /** Rejects initial members whose host id no host can have. */
+    static void requireValidHosts(GroupConfig group) {
+        group.foundingMembership().voters().forEach((id, host) -> {
+            String problem = HostIds.problem(host);
+            if (problem != null) {
+                throw new FlotillaException.InvalidRequest(
+                        "initial member " + id + " of group " + group.groupId() + ": " + problem);
+            }
+        });
+    }
+
+    static FlotillaException neverStarted(long groupId) {
+        return new FlotillaException.InvalidRequest(
+                "group " + groupId
+                        + " was never started on this host, or its replica was removed; start it with GroupConfig.founding or GroupConfig.joining");
+    }
+
+    private Prepared restart(
+            ReplicaCatalog.Entry entry, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+        requireAgreement(entry.group, group, factory.kind());
+        if (entry.failed) {
+            catalog.reload(entry);
         }
-        lastMembership = membership;
-        return membership;
+        InitialState state = entry.restart;
+        if (state == null) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    entry.key() + " is recorded, but its log is not in the store: it is damaged",
+                    null);
+        }
+        String quarantine = entry.quarantine;
+        if (quarantine != null) {
+            LOG.error("{} is quarantined: {}", entry.key(), quarantine);
+            ReplicaHandle handle = handle(
+                    entry.settings, entry.group, new ReplicaMachine(new NoMachine(factory.kind(), quarantine), 0));
+            return new Prepared(entry, new Control.Start(handle, state, null, List.of(), List.of(), quarantine));
+        }
+        ReplicaMachine machine = open(entry, state.terms(), factory, stop);
+        MachineOpener.requireFit(entry.key(), machine, state.terms());
+        return prepared(
+                entry, handle(group, entry.group, machine), state.withAppliedIndex(machine.appliedIndex()), null);
     }
 
-    private GroupRecord agree(GroupRecord record, GroupConfig group, StateMachineKind kind) {
+    /** Opens the state machine. An on-disk one that is behind the start of the log is restored from the snapshot. */
+    private ReplicaMachine open(
+            ReplicaCatalog.Entry entry, TermRuns log, StateMachineFactory factory, StopSignal stop) {
+        SnapshotRecord snapshot = entry.snapshot;
+        ReplicaMachine machine = machines.open(entry.key(), factory, snapshot, stop);
+        long compacted = log.firstIndex() - 1;
+        if (machine.appliedIndex() >= compacted
+                || snapshot == null
+                || snapshot.index() < compacted
+                || !machines.isIntact(snapshot)) {
+            return machine;
+        }
+        LOG.warn(
+                "{} state machine is at index {}, but the log starts at {}; restoring the snapshot at index {}",
+                entry.key(),
+                machine.appliedIndex(),
+                log.firstIndex(),
+                snapshot.index());
+        MachineOpener.close(entry.key(), machine::close);
+        // Recorded first, so that a half-restored state machine is not trusted after a crash.
+        SnapshotRecord installing = snapshot.withInstalling(true);
+        engine.await(engine.saveRecord(snapshot.groupId(), write(installing)), RECORD_TIMEOUT);
+        entry.snapshot = installing;
+        return machines.open(entry.key(), factory, installing, stop);
+    }
+
+    private static void requireAgreement(GroupRecord record, GroupConfig group, StateMachineKind kind) {
         String which = "group " + group.groupId() + " is recorded on this host ";
         if (record.replicaId() != group.replicaId() && group.replicaId() != GroupConfig.JOINING) {
             throw new FlotillaException.InvalidRequest(
@@ -434,71 +221,96 @@ final class ReplicaStarter {
             throw new FlotillaException.InvalidRequest(
                     which + "with founders " + record.founding().voters() + ", the start says " + group.founders());
         }
-        return record;
     }
 
-    /** Closes the state machine of a replica that takes part no more: one that is busy as soon as it returns. */
-    void closeMachine(ReplicaHandle handle) {
-        Runnable close = () -> MachineOpener.close(handle.key(), handle.machine()::close);
-        if (!handle.machine().closeWhenIdle(close)) {
-            LOG.warn("{} has a state machine that does not return; it is closed when it does", handle.key());
+    /** Prepares a replica that a group has added. It starts with an empty log and knows only the inviting leader. */
+    Prepared prepareInvited(Invitation invitation, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+        SortedMap<Long, Member> members = new TreeMap<>();
+        // The leader's host may have connected with another store before, which no longer counts.
+        members.put(
+                invitation.leaderId(),
+                Member.of(invitation.leaderHost(), MemberRole.VOTER).withStore(invitation.leaderStore()));
+        members.put(invitation.replicaId(), Member.of(config.hostId(), MemberRole.LEARNER));
+        Membership known = Membership.of(members, new TreeSet<>(), members.lastKey());
+        ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
+                invitation.groupId(),
+                invitation.replicaId(),
+                invitation.groupUid(),
+                factory.kind().code(),
+                known));
+        ReplicaKey key = entry.key();
+        ReplicaMachine machine = machines.open(key, factory, null, stop);
+        if (machine.appliedIndex() > 0) {
+            throw MachineOpener.refused(
+                    key,
+                    machine,
+                    key + " is a new replica, but its state machine has data already, up to index "
+                            + machine.appliedIndex() + "; delete the data of the former replica and join again");
         }
+        return prepared(
+                entry,
+                handle(group, entry.group, machine),
+                new InitialState(HardState.EMPTY, new TermRuns(0, 0), 1, known, 0),
+                new LogWrite(key, invitation.groupUid(), 1, HardState.EMPTY, 0, List.of(), 0));
     }
 
-    /** A replica begins to stop: until it has, it cannot be started again. */
-    void onStopping(long groupId) {
-        stopping.add(groupId);
+    /** Creates the successor of a released state machine from the snapshot that its replica has installed. */
+    Prepared prepareInstalled(
+            ReplicaCatalog.Entry entry,
+            ReplicaHandle before,
+            StateMachineFactory factory,
+            InitialState next,
+            StopSignal stop) {
+        entry.snapshot = before.snapshot();
+        ReplicaMachine machine = machines.open(before.key(), factory, entry.snapshot, stop);
+        ReplicaHandle handle = new ReplicaHandle(
+                before.config(), before.groupUid(), before.worker(), before.membership(), machine, engine.memory());
+        return prepared(entry, handle, next.withAppliedIndex(machine.appliedIndex()), null);
     }
 
-    /** A replica has stopped; it can be started again with {@code restart}, and if that is null with what the store has. */
-    void onStopped(ReplicaHandle handle, @Nullable InitialState restart) {
-        long groupId = handle.config().groupId();
-        stopping.remove(groupId);
-        if (handle.isRemoved()) {
-            onRemoved(handle.key());
-            return;
+    private ReplicaHandle handle(GroupConfig group, GroupRecord record, ReplicaMachine machine) {
+        return new ReplicaHandle(
+                group.withoutFounders().withReplicaId(record.replicaId()),
+                record.groupUid(),
+                engine.workerOf(group.groupId()),
+                record.founding(),
+                machine,
+                engine.memory());
+    }
+
+    private Prepared prepared(
+            ReplicaCatalog.Entry entry, ReplicaHandle handle, InitialState state, @Nullable LogWrite firstWrite) {
+        long groupId = entry.group.groupId();
+        List<RecordWrite> records = new ArrayList<>();
+        if (firstWrite != null) {
+            records.add(new RecordWrite(HostIdentity.groupKey(groupId), RecordCodec.encode(entry.group)));
         }
-        SnapshotRecord snapshot = handle.snapshot();
+        if (!handle.config().equals(entry.settings)) {
+            records.add(new RecordWrite(
+                    HostIdentity.settingsKey(groupId),
+                    RecordCodec.encode(new StoredRecord.SettingsRecord(handle.config()))));
+        }
+        SnapshotRecord snapshot = entry.snapshot;
         if (snapshot != null) {
-            snapshots.put(groupId, snapshot);
-        }
-        if (restart != null) {
-            restarts.put(groupId, restart);
-        } else {
-            untrusted.add(groupId);
-            if (handle.machine().hasFailedSync()) {
-                unsynced.add(groupId);
+            handle.publishSnapshot(snapshot.withInstalling(false));
+            if (snapshot.installing()) {
+                records.add(write(snapshot.withInstalling(false)));
             }
         }
+        // After a membership change the initial members may be gone, so the replica no longer waits for them.
+        boolean waits = !ReplicaCatalog.hasJoined(entry.group)
+                && state.memberships().get(state.memberships().size() - 1).index() <= 1;
+        List<String> waitFor = waits ? otherHosts(entry.group.founding()) : List.of();
+        return new Prepared(entry, new Control.Start(handle, state, firstWrite, records, waitFor, null));
     }
 
-    /** The note of a quarantine is gone from the store. */
-    void onResumed(long groupId) {
-        quarantines.remove(groupId);
+    private static RecordWrite write(SnapshotRecord snapshot) {
+        return new RecordWrite(HostIdentity.snapshotKey(snapshot.groupId()), RecordCodec.encode(snapshot));
     }
 
-    /** The replica of a group that is recorded here. @throws FlotillaException.InvalidRequest if there is none */
-    long recordedReplica(long groupId) {
-        GroupRecord record = records.get(groupId);
-        if (record == null) {
-            throw neverStarted(groupId);
-        }
-        return record.replicaId();
-    }
-
-    private static FlotillaException neverStarted(long groupId) {
-        return new FlotillaException.InvalidRequest(
-                "group " + groupId + " was never started on this host: its first start needs the founding members");
-    }
-
-    /** A group that has changed its members has met all founders' stores long ago, and some may be gone. */
-    private static boolean isAsFounded(InitialState recovered) {
-        return recovered.memberships().get(recovered.memberships().size() - 1).index() <= 1;
-    }
-
-    private List<String> otherHosts(Membership founding) {
-        List<String> hosts = new ArrayList<>(founding.all().values());
-        hosts.removeIf(config.hostId()::equals);
-        return hosts;
+    private List<String> otherHosts(Membership initial) {
+        return initial.all().values().stream()
+                .filter(host -> !host.equals(config.hostId()))
+                .toList();
     }
 }

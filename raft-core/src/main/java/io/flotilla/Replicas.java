@@ -18,6 +18,13 @@ final class Replicas {
         return byGroup.get(groupId);
     }
 
+    /** As {@link #get}, but null for a replica that was removed from its group. */
+    @Nullable
+    ReplicaHandle member(long groupId) {
+        ReplicaHandle handle = byGroup.get(groupId);
+        return handle == null || handle.isRemoved() ? null : handle;
+    }
+
     void put(ReplicaHandle handle) {
         long groupId = handle.config().groupId();
         synchronized (inOrder) {

@@ -1,7 +1,12 @@
 package io.flotilla;
 
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.config.Limits;
+import io.flotilla.engine.Engine;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.ReadRequest;
+import io.flotilla.request.Request;
+import io.flotilla.request.SnapshotRequest;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
@@ -10,25 +15,71 @@ import io.flotilla.spi.SnapshotStorage.StoredFile;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /** Copies snapshots out of a host's storage. */
 final class SnapshotExport {
     private static final int PART_BYTES = 1 << 20;
 
+    /** Election timeouts for which an export waits for a quorum; enough for two elections. */
+    private static final int QUORUM_TIMEOUTS = 5;
+
     private SnapshotExport() {}
+
+    /** Brings the replica up to date if a quorum is reachable, takes a snapshot and copies it to a file. Blocks. */
+    static SnapshotInfo export(Engine engine, RequestAdmission requests, long groupId, Path target) {
+        boolean linearizable = catchUp(engine, requests, groupId);
+        ReplicaHandle handle = requests.member(groupId);
+        if (handle.isStuck()
+                || (handle.machine().appliedIndex() == 0 && !handle.status().hasFailed())) {
+            throw new FlotillaException.SnapshotFailed(
+                    handle.key() + " cannot take a snapshot now: " + handle.words(), null);
+        }
+        Duration timeout = Limits.MAX_TIMEOUT;
+        engine.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos()), timeout), timeout);
+        return copyNewest(engine.snapshots(), requests.member(groupId), target, linearizable);
+    }
+
+    /** Returns whether the replica has applied all acknowledged writes. Waits for as long as it is catching up. */
+    private static boolean catchUp(Engine engine, RequestAdmission requests, long groupId) {
+        while (true) {
+            ReplicaHandle before = requests.member(groupId);
+            long progress = before.machine().appliedIndex() + before.fetchedBytes();
+            Duration timeout =
+                    Duration.ofMillis((long) QUORUM_TIMEOUTS * before.config().electionTimeoutMs());
+            try {
+                engine.await(
+                        requests.submit(
+                                new ReadRequest(groupId, ReadRequest.BARRIER, Request.timeoutNs(timeout)), timeout),
+                        Limits.MAX_TIMEOUT);
+                return true;
+            } catch (FlotillaException.NoLeader | FlotillaException.DeadlineExceeded e) {
+                if (Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                ReplicaHandle now = requests.member(groupId);
+                boolean catchingUp =
+                        now.machine().isBusy() || now.machine().appliedIndex() + now.fetchedBytes() != progress;
+                if (!catchingUp || now.isStuck() || !now.leader().isKnown()) {
+                    return false;
+                }
+            }
+        }
+    }
 
     /**
      * Copies the newest snapshot of a replica, which has one. Blocks.
      *
      * @throws FlotillaException.SnapshotFailed if it is damaged or cannot be copied: then {@code target} is as it was
      */
-    static SnapshotInfo copyNewest(SnapshotStorage storage, ReplicaHandle handle, Path target) {
+    private static SnapshotInfo copyNewest(
+            SnapshotStorage storage, ReplicaHandle handle, Path target, boolean linearizable) {
         SnapshotRecord record = handle.snapshot();
         while (record != null) {
             try (StoredFile file = storage.open(record.name())) {
                 new SnapshotReader(file).verify();
                 copy(file, target);
-                return new SnapshotInfo(record.groupId(), record.index(), record.term(), file.length());
+                return new SnapshotInfo(record.groupId(), record.index(), record.term(), file.length(), linearizable);
             } catch (FileNotFoundException e) {
                 SnapshotRecord newer = handle.snapshot();
                 if (record.equals(newer)) {
@@ -39,7 +90,7 @@ final class SnapshotExport {
                 throw failed(handle, e);
             }
         }
-        throw new IllegalStateException(handle.key() + " has no snapshot");
+        throw new FlotillaException.SnapshotFailed(handle.key() + " was replaced during the export; try again", null);
     }
 
     private static FlotillaException failed(ReplicaHandle handle, IOException cause) {

@@ -1,11 +1,36 @@
 package io.flotilla;
 
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /**
- * A snapshot that is durable on this host.
+ * Describes a durable snapshot. Two instances are equal if they describe the same snapshot; {@code linearizable} is not
+ * compared.
  *
  * @param groupId the group
- * @param index last log entry that the saved state holds
- * @param term of that entry
- * @param bytes length of its file
+ * @param index the last log entry that the snapshot includes
+ * @param term the term of that entry
+ * @param bytes the length of the file
+ * @param linearizable true if a quorum confirmed that the snapshot has every write acknowledged before the call; false
+ *     if it is only known to have what the local replica had applied. Only {@link NodeHost#exportSnapshot} sets it
  */
-public record SnapshotInfo(long groupId, long index, long term, long bytes) {}
+public record SnapshotInfo(long groupId, long index, long term, long bytes, boolean linearizable) {
+    /** Describes a snapshot that no quorum has confirmed. */
+    public SnapshotInfo(long groupId, long index, long term, long bytes) {
+        this(groupId, index, term, bytes, false);
+    }
+
+    @Override
+    public final boolean equals(@Nullable Object other) {
+        return other instanceof SnapshotInfo that
+                && groupId == that.groupId
+                && index == that.index
+                && term == that.term
+                && bytes == that.bytes;
+    }
+
+    @Override
+    public final int hashCode() {
+        return Objects.hash(groupId, index, term, bytes);
+    }
+}

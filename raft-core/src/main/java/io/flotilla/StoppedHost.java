@@ -175,7 +175,7 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     private List<MembershipEntry> memberships(GroupRecord group, RecoveredLog log) {
-        List<MembershipEntry> recorded = ReplicaStarter.recordedMemberships(group, log, records);
+        List<MembershipEntry> recorded = ReplicaCatalog.recordedMemberships(group, log, records);
         return recorded.isEmpty() ? List.of(new MembershipEntry(1, 1, group.founding())) : recorded;
     }
 
@@ -239,11 +239,8 @@ public final class StoppedHost implements AutoCloseable {
         GroupRecord group = groupRecord(groupId);
         WriteBatch batch = new WriteBatch();
         batch.remove(new ReplicaKey(groupId, group.replicaId()));
-        for (String key : List.of(
-                HostIdentity.groupKey(groupId),
-                HostIdentity.membershipsKey(groupId),
-                HostIdentity.snapshotKey(groupId), // the next start deletes files that no record names
-                HostIdentity.quarantineKey(groupId))) {
+        // The next start deletes the snapshot files that no record names.
+        for (String key : HostIdentity.replicaKeys(groupId)) {
             batch.records().add(new RecordWrite(key, null));
         }
         put(batch, HostIdentity.removedKey(groupId), new RemovedRecord(groupId, group.replicaId(), group.groupUid()));
@@ -271,6 +268,7 @@ public final class StoppedHost implements AutoCloseable {
             throw new FlotillaException.InvalidRequest("group " + groupId + " needs its founders, and replica "
                     + founding.replicaId() + " on host \"" + config.hostId() + "\", not " + founders);
         }
+        ReplicaStarter.requireValidHosts(founding);
         requireNone(groupId, founding.replicaId());
         SnapshotImport imported =
                 SnapshotImport.copy(file, Engine.snapshotStorage(config), config.deployment(), founding);
@@ -282,6 +280,7 @@ public final class StoppedHost implements AutoCloseable {
         batch.writes().add(new LogWrite(key, snapshot.groupUid(), 1, hardState, snapshot.index(), List.of(), 0, start));
         put(batch, HostIdentity.groupKey(groupId), imported.group());
         put(batch, HostIdentity.snapshotKey(groupId), snapshot);
+        put(batch, HostIdentity.settingsKey(groupId), new StoredRecord.SettingsRecord(founding.withoutFounders()));
         identity();
         save(batch);
         TermRuns terms = new TermRuns(start.index(), start.term());

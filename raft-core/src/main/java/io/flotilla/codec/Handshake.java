@@ -44,6 +44,9 @@ public record Handshake(
 
     // Bit 8 is retired and must not be reused: release a3cde04 sends shared ReadIndex rounds to hosts that set it.
 
+    /** Feature: checks the expected membership index of a {@link HostRequest.Reconfigure}. */
+    public static final long EXPECTED_MEMBERSHIP = 16;
+
     /** The one protocol version there is. */
     public static final int PROTOCOL_VERSION = 1;
 

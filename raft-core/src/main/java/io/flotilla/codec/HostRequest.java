@@ -1,6 +1,7 @@
 package io.flotilla.codec;
 
 import io.flotilla.model.MemberSpec;
+import io.flotilla.model.MembershipEdit;
 import java.util.SortedMap;
 
 /** What one host asks of another on behalf of a caller. Answered by exactly one {@link HostResponse} where it does not say otherwise. */
@@ -66,7 +67,27 @@ public sealed interface HostRequest {
             long checksum)
             implements HostRequest {}
 
-    /** Begin to change the members to {@code target}, by hostId. Not answered: whoever asks sees in its own log what came of it. */
-    record Reconfigure(long requestId, long groupId, long groupUid, int timeoutMs, SortedMap<String, MemberSpec> target)
-            implements HostRequest {}
+    /**
+     * Starts a membership change. There is no response: the sender sees the result in its own log.
+     *
+     * @param expectedIndex the leader ignores the request unless its membership has this index; {@link
+     *     MembershipEdit#ANY_INDEX} to and from hosts without {@link Handshake#EXPECTED_MEMBERSHIP}
+     */
+    record Reconfigure(
+            long requestId,
+            long groupId,
+            long groupUid,
+            int timeoutMs,
+            SortedMap<String, MemberSpec> target,
+            long expectedIndex)
+            implements HostRequest {
+        public Reconfigure(
+                long requestId, long groupId, long groupUid, int timeoutMs, SortedMap<String, MemberSpec> target) {
+            this(requestId, groupId, groupUid, timeoutMs, target, MembershipEdit.ANY_INDEX);
+        }
+
+        public boolean isConditional() {
+            return expectedIndex != MembershipEdit.ANY_INDEX;
+        }
+    }
 }

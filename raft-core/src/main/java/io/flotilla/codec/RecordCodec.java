@@ -1,5 +1,6 @@
 package io.flotilla.codec;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.codec.StoredRecord.AddressRecord;
 import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.HostRecord;
@@ -11,6 +12,7 @@ import io.flotilla.codec.StoredRecord.QuarantineRecord;
 import io.flotilla.codec.StoredRecord.RemovedRecord;
 import io.flotilla.codec.StoredRecord.SeenRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
@@ -41,6 +43,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  *                      u8 installing
  *          10 Opening    i64 × 4 store point
  *          11 Seen       name hostId, i64 × 4 store point
+ *          12 Settings   i64 groupId, i64 replicaId, i32 electionTimeoutMs, i64 maxUncommittedBytes,
+ *                      i64 snapshotAfterEntries, i64 snapshotAfterBytes
  * </pre>
  */
 public final class RecordCodec {
@@ -62,6 +66,7 @@ public final class RecordCodec {
     private static final int SNAPSHOT = 9;
     private static final int OPENING = 10;
     private static final int SEEN = 11;
+    private static final int SETTINGS = 12;
 
     private RecordCodec() {}
 
@@ -158,8 +163,37 @@ public final class RecordCodec {
             body.appendString(seen.hostId(), Limits.MAX_NAME_BYTES);
             body.append(seen.point());
             return SEEN;
+        } else if (value instanceof StoredRecord.SettingsRecord settings) {
+            putSettings(body, settings.config());
+            return SETTINGS;
         }
         throw new AssertionError("a record without a layout: " + value.getClass());
+    }
+
+    private static void putSettings(FrameBuffer body, GroupConfig config) {
+        body.appendLong(config.groupId());
+        body.appendLong(config.replicaId());
+        body.appendInt(config.electionTimeoutMs());
+        body.appendLong(config.maxUncommittedBytes());
+        body.appendLong(config.snapshotAfterEntries());
+        body.appendLong(config.snapshotAfterBytes());
+    }
+
+    private static StoredRecord readSettings(PayloadReader body) throws BadFrameException {
+        try {
+            GroupConfig config = new GroupConfig(
+                    body.readLong(),
+                    body.readLong(),
+                    null,
+                    body.readInt(),
+                    body.readLong(),
+                    body.readLong(),
+                    body.readLong());
+            body.requireEnd();
+            return new StoredRecord.SettingsRecord(config);
+        } catch (FlotillaException.InvalidRequest e) {
+            throw new BadFrameException(String.valueOf(e.getMessage()));
+        }
     }
 
     private static void putMemberships(FrameBuffer body, MembershipsRecord record) {
@@ -273,6 +307,7 @@ public final class RecordCodec {
                 body.requireEnd();
                 yield removed;
             }
+            case SETTINGS -> readSettings(body);
             case MEMBERSHIPS -> readMemberships(body, buffer);
             case SNAPSHOT -> readSnapshot(body);
             case OPENING -> {

@@ -14,6 +14,7 @@ import io.flotilla.codec.HostResponse.TransferOk;
 import io.flotilla.config.Limits;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
+import io.flotilla.model.MembershipEdit;
 import io.flotilla.spi.BadFrameException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -33,6 +34,7 @@ import org.agrona.DirectBuffer;
  *   4 SnapshotPart i64 source, i64 index, i64 checksum, i64 offset
  *   5 SnapshotWanted i64 index
  *   6 SnapshotHeld i64 source, name hostId, i64 index, i64 term, i64 length, i64 checksum
+ *   7 Reconfigure  i64 expectedIndex, then as kind 3
  * RESPONSE  every record: i64 requestId; then
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text
@@ -50,6 +52,7 @@ public final class RequestCodec {
     private static final int SNAPSHOT_PART = 4;
     private static final int SNAPSHOT_WANTED = 5;
     private static final int SNAPSHOT_HELD = 6;
+    private static final int RECONFIGURE_IF = 7;
     private static final int PROPOSE_OK = 1;
     private static final int FAILED = 2;
     private static final int TRANSFER_OK = 3;
@@ -58,6 +61,9 @@ public final class RequestCodec {
     private static final int RESPONSE_LENGTH = RecordWalker.HEADER_LENGTH + Long.BYTES;
     private static final int PROPOSE_OK_LENGTH = RESPONSE_LENGTH + 3 * Long.BYTES + Byte.BYTES;
     private static final int FAILED_LENGTH = RESPONSE_LENGTH + Short.BYTES + Byte.BYTES + Short.BYTES;
+
+    /** Largest result of a forwarded proposal that fits in a frame, in bytes. */
+    public static final int MAX_RESULT_BYTES = Limits.MAX_FRAME_BYTES - FrameCodec.HEADER_LENGTH - PROPOSE_OK_LENGTH;
 
     private RequestCodec() {}
 
@@ -74,7 +80,7 @@ public final class RequestCodec {
         records.wrapFrame(buffer, offset, length);
         int skipped = 0;
         while (records.next()) {
-            if (records.kind() < PROPOSE || records.kind() > SNAPSHOT_HELD) {
+            if (records.kind() < PROPOSE || records.kind() > RECONFIGURE_IF) {
                 skipped++;
                 continue;
             }
@@ -113,8 +119,9 @@ public final class RequestCodec {
         if (kind == PROPOSE) {
             return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()));
         }
-        if (kind == RECONFIGURE) {
-            return new Reconfigure(requestId, groupId, groupUid, timeoutMs, readTarget(body));
+        if (kind == RECONFIGURE || kind == RECONFIGURE_IF) {
+            long expectedIndex = kind == RECONFIGURE_IF ? body.readLong() : MembershipEdit.ANY_INDEX;
+            return new Reconfigure(requestId, groupId, groupUid, timeoutMs, readTarget(body), expectedIndex);
         }
         if (kind == SNAPSHOT_PART) {
             SnapshotPart part = new SnapshotPart(
@@ -214,7 +221,7 @@ public final class RequestCodec {
 
     static int length(HostRequest request) {
         if (request instanceof Reconfigure reconfigure) {
-            return REQUEST_LENGTH + targetLength(reconfigure.target());
+            return REQUEST_LENGTH + (reconfigure.isConditional() ? Long.BYTES : 0) + targetLength(reconfigure.target());
         } else if (request instanceof SnapshotPart) {
             return REQUEST_LENGTH + 4 * Long.BYTES;
         } else if (request instanceof SnapshotHeld held) {
@@ -263,6 +270,9 @@ public final class RequestCodec {
             frame.appendLong(held.length());
             frame.appendLong(held.checksum());
         } else if (request instanceof Reconfigure reconfigure) {
+            if (reconfigure.isConditional()) {
+                frame.appendLong(reconfigure.expectedIndex());
+            }
             frame.appendByte(reconfigure.target().size());
             reconfigure.target().forEach((host, spec) -> {
                 frame.appendString(host, Limits.MAX_NAME_BYTES);
@@ -313,8 +323,10 @@ public final class RequestCodec {
             return SNAPSHOT_WANTED;
         } else if (request instanceof SnapshotHeld) {
             return SNAPSHOT_HELD;
+        } else if (request instanceof Reconfigure reconfigure) {
+            return reconfigure.isConditional() ? RECONFIGURE_IF : RECONFIGURE;
         }
-        return request instanceof Reconfigure ? RECONFIGURE : SNAPSHOT_PART;
+        return SNAPSHOT_PART;
     }
 
     private static void header(FrameBuffer frame, int length, int kind) {

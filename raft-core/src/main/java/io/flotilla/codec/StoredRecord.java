@@ -1,5 +1,6 @@
 package io.flotilla.codec;
 
+import io.flotilla.config.GroupConfig;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.StorePoint;
@@ -45,6 +46,9 @@ public sealed interface StoredRecord {
     /** The group has removed this replica of the host for good: nothing is ever started again under its id. */
     record RemovedRecord(long groupId, long replicaId, long groupUid) implements StoredRecord {}
 
+    /** The settings with which a replica was last started, without initial members. Absent for the defaults. */
+    record SettingsRecord(GroupConfig config) implements StoredRecord {}
+
     /**
      * The memberships of a group's log on this host, written with every write that changes them: opening reads no entries. A group without this record
      * has its founding membership.
@@ -75,11 +79,8 @@ public sealed interface StoredRecord {
             long checksum,
             boolean installing)
             implements StoredRecord {
-        /** The same once the state machine has taken it over. */
-        public SnapshotRecord installed() {
-            return installing
-                    ? new SnapshotRecord(groupId, groupUid, name, index, term, commandIndex, length, checksum, false)
-                    : this;
+        public SnapshotRecord withInstalling(boolean value) {
+            return new SnapshotRecord(groupId, groupUid, name, index, term, commandIndex, length, checksum, value);
         }
     }
 }

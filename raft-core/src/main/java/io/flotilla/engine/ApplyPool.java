@@ -84,7 +84,7 @@ final class ApplyPool {
         }
         boolean ended = true;
         for (ApplyWorker worker : all) {
-            if (!worker.stop(Math.max(0, (untilNs - clock.nanoTime()) / 1_000_000))) {
+            if (!Uninterruptible.await(clock, Math.max(0, (untilNs - clock.nanoTime()) / 1_000_000), worker::stop)) {
                 ended = false;
                 if (worker.current instanceof GroupWork ofGroup) {
                     ofGroup.abandon(cause);
@@ -232,6 +232,7 @@ final class ApplyPool {
                 }
                 current = work;
                 work.run();
+                Thread.interrupted(); // a flag that user code has set must not reach another group's code
                 current = null;
                 if (stuck != null) {
                     publishReturn(work);

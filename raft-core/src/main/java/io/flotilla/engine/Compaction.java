@@ -35,15 +35,12 @@ final class Compaction {
 
     /** Looks at every log. */
     void run() {
+        groups.leaders().recordStores(pins.stores());
         boolean newRound = syncs.isEmpty();
         for (int i = 0; i < groups.count(); i++) {
             Replica replica = groups.get(i);
             if (replica.failure() != null || replica.isRecovering()) {
                 continue;
-            }
-            if (replica.raft().role() == RoleKind.LEADER
-                    && replica.raft().membership().isChanging()) {
-                groups.input(replica, new LocalInput.StoresMet(pins.stores()));
             }
             if (replica.keepsOwnState()) {
                 compact(replica, newRound);

@@ -18,7 +18,7 @@ public sealed interface Control {
             ReplicaHandle handle,
             InitialState start,
             @Nullable LogWrite bootstrap,
-            WriteBatch.@Nullable RecordWrite record,
+            List<WriteBatch.RecordWrite> records,
             List<String> waitFor,
             @Nullable String quarantine)
             implements Control {}
@@ -31,6 +31,9 @@ public sealed interface Control {
 
     /** The state machine of a replica that takes over a snapshot could not recover, for this reason. */
     record NotRecovered(ReplicaHandle handle, String reason) implements Control {}
+
+    /** The last call has left the old state machine of a replica that installs a snapshot, so the install can go on. */
+    record Released(ReplicaHandle handle) implements Control {}
 
     /** Make a small record durable; {@code durable} is completed on the step worker when it is. */
     record Save(WriteBatch.RecordWrite write, CompletableFuture<@Nullable Void> durable) implements Control {}

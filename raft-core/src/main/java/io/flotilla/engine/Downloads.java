@@ -84,6 +84,7 @@ final class Downloads {
 
     private void askForNext(Download download) {
         long received = download.file.received();
+        download.replica.handle().publishFetched(received);
         download.replica.note("fetches a snapshot from host " + download.fromHost() + ": " + received + " of "
                 + download.offer().length() + " bytes");
         var unused = ask(download, received).whenComplete((bytes, cause) -> {

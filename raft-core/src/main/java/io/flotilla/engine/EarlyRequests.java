@@ -6,9 +6,11 @@ import io.flotilla.Routing;
 import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
+import io.flotilla.request.ReconfigureRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
 import java.util.ArrayDeque;
@@ -38,12 +40,15 @@ final class EarlyRequests {
     private final Groups groups;
     private final UserCode userCode;
     private final Timers timers;
+    /** Takes a proposal whose replica was removed or replaced, and which no longer counts against that one's limit. */
+    private final Consumer<Proposal> reroute;
     /** By group; placed again at each look at the deadlines. */
     private final TreeMap<Long, ArrayDeque<Early>> waiting = new TreeMap<>();
 
     private int count;
 
-    EarlyRequests(Lifecycle lifecycle, Groups groups, UserCode userCode, Timers timers) {
+    EarlyRequests(Lifecycle lifecycle, Groups groups, UserCode userCode, Timers timers, Consumer<Proposal> reroute) {
+        this.reroute = reroute;
         this.lifecycle = lifecycle;
         this.groups = groups;
         this.userCode = userCode;
@@ -72,6 +77,11 @@ final class EarlyRequests {
         Control.Start start = lifecycle.early(request.groupId());
         String fault = failed != null ? failed.failure() : start == null ? null : start.quarantine();
         Early early = new Early(request, limits(request));
+        if (failed != null && failed.handle().isRemoved() && request instanceof Proposal proposal) {
+            early.release();
+            reroute.accept(proposal);
+            return;
+        }
         FlotillaException refusal;
         if (fault != null) {
             refusal = new FlotillaException.Unavailable(
@@ -115,6 +125,8 @@ final class EarlyRequests {
     private static boolean isPatient(Request request) {
         return request instanceof ReadRequest
                 || request instanceof ReadyRequest
+                || request instanceof MembershipRequest
+                || request instanceof ReconfigureRequest
                 || (request instanceof Proposal proposal && proposal.routing() == Routing.FORWARD)
                 || (request instanceof TransferRequest transfer && !transfer.isForwarded());
     }
@@ -153,7 +165,14 @@ final class EarlyRequests {
                 userCode.fail(request, late(request));
             } else if (early.limits == limits(request)) {
                 place.accept(request);
-            } else { // another replica of the group has taken the place of the one that admitted it
+            } else if (request instanceof Proposal proposal
+                    && (early.limits == null
+                            || early.limits.isRemoved()
+                            || limits(request) != null
+                            || lifecycle.isExpected(request.groupId()))) {
+                early.release();
+                reroute.accept(proposal);
+            } else { // the replica was stopped
                 early.release();
                 userCode.fail(request, new FlotillaException.NoLeader(request.groupId()));
             }

@@ -102,7 +102,7 @@ final class Elsewhere {
         long groupId = proposal.groupId();
         Search search = searches.get(groupId);
         Place at = known.get(groupId);
-        if (groups.find(groupId) != null) {
+        if (localReplica(groupId) != null) {
             handOver(proposal);
         } else if (search != null) {
             search.waiting.add(proposal);
@@ -116,11 +116,25 @@ final class Elsewhere {
         }
     }
 
+    /** Takes over a proposal whose local replica is gone, and which counts against no limit. */
+    void adopt(Proposal proposal) {
+        if (proposal.routing() != Routing.LOCAL_ONLY && limit.admit(ProposalBatcher.weight(proposal))) {
+            propose(proposal);
+        } else {
+            userCode.fail(proposal, new FlotillaException.NoLeader(proposal.groupId()));
+        }
+    }
+
+    private @Nullable Replica localReplica(long groupId) {
+        Replica replica = groups.find(groupId);
+        return replica == null || replica.handle().isRemoved() ? null : replica;
+    }
+
     /** Keeps a proposal that a host has refused since it does not lead the group, and that no longer counts; false if it does not wait. */
     boolean holdBack(Request request, FlotillaException cause) {
         if (!Forwards.foundNoLeader(request, cause)
                 || !(request instanceof Proposal proposal)
-                || groups.find(proposal.groupId()) != null) {
+                || localReplica(proposal.groupId()) != null) {
             return false;
         }
         known.remove(proposal.groupId());
@@ -220,7 +234,7 @@ final class Elsewhere {
     private void handOver(Proposal proposal) {
         long weight = ProposalBatcher.weight(proposal);
         limit.release(weight);
-        Replica replica = groups.find(proposal.groupId());
+        Replica replica = localReplica(proposal.groupId());
         if (replica == null || !replica.handle().admit(weight)) {
             userCode.fail(proposal, new FlotillaException.NoLeader(proposal.groupId()));
         } else {
@@ -236,7 +250,7 @@ final class Elsewhere {
         for (Map.Entry<Long, Search> entry : new TreeMap<>(searches).entrySet()) {
             long groupId = entry.getKey();
             Search search = entry.getValue();
-            if (groups.find(groupId) != null) {
+            if (localReplica(groupId) != null) {
                 searches.remove(groupId);
                 search.waiting.forEach(this::handOver);
                 continue;
@@ -279,7 +293,7 @@ final class Elsewhere {
 
     /** A host that has no replica of a group asks where that is led. */
     void onGroupWanted(long groupId, String fromHost) {
-        Replica replica = groups.find(groupId);
+        Replica replica = localReplica(groupId);
         HostMessage.GroupAt answer = new HostMessage.GroupAt(groupId, 0, "");
         if (replica != null && replica.failure() == null) {
             // An unknown leader has an empty host.

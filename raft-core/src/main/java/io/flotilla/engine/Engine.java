@@ -11,6 +11,7 @@ import io.flotilla.replica.Completions;
 import io.flotilla.replica.MemoryBudget;
 import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ProposalLimit;
+import io.flotilla.request.CallerFuture;
 import io.flotilla.request.DistantProposal;
 import io.flotilla.request.Proposal;
 import io.flotilla.snapshot.FileSnapshotStorage;
@@ -34,6 +35,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -222,6 +224,16 @@ public final class Engine {
         joins = true;
     }
 
+    /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
+    public void onBootstrapped(List<String> otherHosts) {
+        stores.onBootstrapped(otherHosts);
+    }
+
+    /** Whether the host is disabled because its data belongs to a second cluster. */
+    public boolean isSplitBrain() {
+        return stores.isSplitBrain();
+    }
+
     /** True if this store may be let in though its host was met with another. */
     boolean joins() {
         return joins;
@@ -406,10 +418,10 @@ public final class Engine {
         }
     }
 
-    /** Deletes the note that the replica of a group is quarantined; {@code done} when that is durable. */
-    public void forgetQuarantine(long groupId, CompletableFuture<@Nullable Void> done) {
+    /** Writes a record of a group, in order with the group's other writes. Completes where user code runs. */
+    public CompletableFuture<@Nullable Void> saveRecord(long groupId, WriteBatch.RecordWrite write) {
         StepWorker owner = worker(workerOf(groupId));
-        WriteBatch.RecordWrite deletion = new WriteBatch.RecordWrite(HostIdentity.quarantineKey(groupId), null);
+        CompletableFuture<@Nullable Void> done = new CallerFuture<>();
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
         var unused = durable.whenComplete((nothing, cause) -> {
             if (cause != null) {
@@ -418,7 +430,8 @@ public final class Engine {
                 owner.settle(() -> done.complete(null));
             }
         });
-        owner.order(new Control.Save(deletion, durable));
+        owner.order(new Control.Save(write, durable));
+        return done;
     }
 
     /** Makes a small record durable; a full disk takes its time. Any thread. */
@@ -435,7 +448,11 @@ public final class Engine {
      */
     public <T> T await(CompletableFuture<T> answer, Duration timeout) {
         if (!threads.await(answer, timeout.toMillis())) {
-            throw new FlotillaException.DeadlineExceeded(Outcome.UNKNOWN, "no answer was waited for any longer");
+            throw new FlotillaException.DeadlineExceeded(
+                    Outcome.UNKNOWN,
+                    Thread.currentThread().isInterrupted()
+                            ? "the calling thread was interrupted"
+                            : "timed out after " + timeout);
         }
         try {
             return answer.join();
@@ -453,19 +470,23 @@ public final class Engine {
      *
      * @return false if a thread that uses the store did not end, so that it stays open and the directory must stay locked
      */
-    public boolean close(List<Runnable> lastWork) {
+    public boolean close(CompletableFuture<?> starts, List<Runnable> lastWork) {
+        if (!awaitUninterruptibly(starts, STOP_TIMEOUT_MS)) {
+            LOG.error("a state machine is still opening; it will be closed when it returns");
+        }
         List<CompletableFuture<@Nullable Void>> drains = new ArrayList<>();
         for (StepWorker worker : workers) {
             CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
             drains.add(done);
             worker.order(new Control.Drain(done));
         }
-        if (!threads.await(CompletableFuture.allOf(drains.toArray(CompletableFuture[]::new)), DRAIN_TIMEOUT_MS)) {
+        if (!awaitUninterruptibly(
+                CompletableFuture.allOf(drains.toArray(CompletableFuture[]::new)), DRAIN_TIMEOUT_MS)) {
             LOG.info("some leaderships could not be handed over in time");
         }
         boolean ended = true;
         for (AgentRunner.Running run : stepRuns) {
-            ended &= run.stop(STOP_TIMEOUT_MS);
+            ended &= uninterruptibly(run::stop, STOP_TIMEOUT_MS);
         }
         transport.close();
         FlotillaException stopped = Groups.stopped("host " + identity.hostId());
@@ -474,7 +495,7 @@ public final class Engine {
             worker.close(stopped);
         }
         for (AgentRunner.Running run : storeRuns) {
-            ended &= run.stop(STOP_TIMEOUT_MS);
+            ended &= uninterruptibly(run::stop, STOP_TIMEOUT_MS);
         }
         if (!ended) {
             LOG.error("a thread did not end in time; the log store stays open, and its directory locked, until the"
@@ -507,12 +528,20 @@ public final class Engine {
                 done.complete(null);
             }
         }
-        if (!threads.await(CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)), STOP_TIMEOUT_MS)) {
+        if (!awaitUninterruptibly(CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)), STOP_TIMEOUT_MS)) {
             LOG.error("not every state machine was closed in time");
         }
         ended &= applyPool.stop(STOP_TIMEOUT_MS, cause);
         if (!ended) {
             LOG.error("threads are left behind in user code that does not return");
         }
+    }
+
+    private boolean awaitUninterruptibly(CompletableFuture<?> future, long timeoutMs) {
+        return uninterruptibly(remainingMs -> threads.await(future, remainingMs), timeoutMs);
+    }
+
+    private boolean uninterruptibly(LongPredicate wait, long timeoutMs) {
+        return Uninterruptible.await(clock, timeoutMs, wait);
     }
 }

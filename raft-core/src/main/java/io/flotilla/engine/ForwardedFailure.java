@@ -13,6 +13,7 @@ final class ForwardedFailure {
     private static final int STOPPED = 5;
     private static final int UNAVAILABLE = 6;
     private static final int INVALID = 7;
+    private static final int RESULT_UNAVAILABLE = 8;
 
     private ForwardedFailure() {}
 
@@ -37,6 +38,8 @@ final class ForwardedFailure {
             return STOPPED;
         } else if (failure instanceof FlotillaException.Unavailable) {
             return UNAVAILABLE;
+        } else if (failure instanceof FlotillaException.ResultUnavailable) {
+            return RESULT_UNAVAILABLE;
         }
         return INVALID;
     }
@@ -51,6 +54,7 @@ final class ForwardedFailure {
             case LEADERSHIP_LOST -> new FlotillaException.LeadershipLost(outcome, message);
             case STOPPED -> new FlotillaException.Stopped(outcome, message);
             case INVALID -> new FlotillaException.InvalidRequest(message);
+            case RESULT_UNAVAILABLE -> new FlotillaException.ResultUnavailable(message);
             default -> new FlotillaException.Unavailable(outcome, message, null);
         };
     }

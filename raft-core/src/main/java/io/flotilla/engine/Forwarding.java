@@ -5,7 +5,11 @@ import io.flotilla.Outcome;
 import io.flotilla.Routing;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.RequestCodec;
+import io.flotilla.config.Limits;
+import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
+import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.replica.Replica;
@@ -164,7 +168,8 @@ final class Forwarding {
     /** A replica here leads, or so that host believes. */
     void accept(HostRequest request, String fromHost) {
         Replica replica = groups.find(request.groupId(), request.groupUid());
-        if (replica == null) {
+        boolean needsLeader = request instanceof HostRequest.Propose || request instanceof HostRequest.Transfer;
+        if (replica == null || (needsLeader && replica.failure() != null)) {
             refuse(request, fromHost, new FlotillaException.NoLeader(request.groupId()));
         } else if (request instanceof HostRequest.Propose propose) {
             accept(propose, fromHost, replica.handle());
@@ -177,10 +182,17 @@ final class Forwarding {
             groups.touch(replica);
         } else if (request instanceof HostRequest.SnapshotHeld held && replica.failure() == null) {
             replica.onSnapshotHeld(held, fromHost, timers.nowNs());
-        } else if (request instanceof HostRequest.Reconfigure reconfigure
-                && replica.failure() == null
-                && context.olderHost(reconfigure.target().keySet()) == null) {
-            groups.input(replica, new LocalInput.Reconfigure(reconfigure.target(), context.stores()));
+        } else if (request instanceof HostRequest.Reconfigure reconfigure && replica.failure() == null) {
+            accept(reconfigure, replica);
+        }
+    }
+
+    private void accept(HostRequest.Reconfigure change, Replica replica) {
+        KnownStores stores = context.stores();
+        if ((!change.isConditional() || change.expectedIndex() == replica.raft().membershipIndex())
+                && context.olderHost(change.target().keySet()) == null
+                && MembershipTargets.problem(replica.raft().membership(), change.target(), stores) == null) {
+            groups.input(replica, new LocalInput.Reconfigure(change.target(), stores));
         }
     }
 
@@ -189,6 +201,14 @@ final class Forwarding {
         var unused = proposal.whenComplete((result, cause) -> {
             if (cause != null) {
                 refuse(propose, fromHost, cause);
+            } else if (result.data() != null && result.data().length > RequestCodec.MAX_RESULT_BYTES) {
+                refuse(
+                        propose,
+                        fromHost,
+                        new FlotillaException.ResultUnavailable("the command was applied at index " + result.index()
+                                + ", but its result of " + result.data().length + " bytes exceeds the limit of "
+                                + RequestCodec.MAX_RESULT_BYTES
+                                + " for forwarded proposals; fetch large values with a read"));
             } else {
                 answer(
                         fromHost,
@@ -196,7 +216,10 @@ final class Forwarding {
                                 propose.requestId(), result.index(), result.term(), result.value(), result.data()));
             }
         });
-        if (handle.admit(ProposalBatcher.weight(proposal))) {
+        if (propose.payload().length > Limits.MAX_PAYLOAD_BYTES) {
+            proposal.completeExceptionally(
+                    new FlotillaException.PayloadTooBig(propose.payload().length, Limits.MAX_PAYLOAD_BYTES));
+        } else if (handle.admit(ProposalBatcher.weight(proposal))) {
             proposal.start(timers.nowNs());
             place.accept(proposal);
         } else {

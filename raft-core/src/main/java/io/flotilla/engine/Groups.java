@@ -48,15 +48,17 @@ final class Groups {
         replicas.add(replica);
     }
 
-    /** Takes a replica out, which then gets no input any more; null if there is none. */
+    /** Takes a replica out, so that it never acts again. Returns null if there is none. */
     @Nullable
     Replica remove(long groupId) {
+        act(); // its pending writes must be issued, and it must not stay on the list of those that act later
         Replica replica = byGroup.remove(groupId);
         if (replica != null) {
             lastFound = null;
             replicas.remove(replica);
             leaders.forget(replica);
             timers.disarm(replica);
+            replica.retire();
         }
         return replica;
     }

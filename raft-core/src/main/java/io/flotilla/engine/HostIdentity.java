@@ -9,6 +9,7 @@ import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.WriteBatch;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import org.slf4j.Logger;
@@ -35,6 +36,7 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
     private static final String MEMBERSHIPS_PREFIX = "members/";
     private static final String REMOVED_PREFIX = "removed/";
     private static final String SNAPSHOT_PREFIX = "snapshot/";
+    private static final String SETTINGS_PREFIX = "settings/";
 
     /** Key of the pin of another host's store. */
     static String pinKey(String hostId) {
@@ -93,6 +95,26 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
     /** True for keys of replicas' records. */
     public static boolean isGroupKey(String key) {
         return key.startsWith(GROUP_PREFIX);
+    }
+
+    /** Key of a replica's settings. */
+    public static String settingsKey(long groupId) {
+        return SETTINGS_PREFIX + groupId;
+    }
+
+    /** Whether this is one of the {@link #replicaKeys} of some group. */
+    public static boolean isReplicaKey(String key) {
+        return replicaKeys(0).contains(key.substring(0, key.indexOf('/') + 1) + 0);
+    }
+
+    /** Keys of all records that are deleted together with a replica. */
+    public static List<String> replicaKeys(long groupId) {
+        return List.of(
+                groupKey(groupId),
+                membershipsKey(groupId),
+                snapshotKey(groupId),
+                quarantineKey(groupId),
+                settingsKey(groupId));
     }
 
     /**

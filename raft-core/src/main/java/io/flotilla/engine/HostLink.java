@@ -52,7 +52,10 @@ final class HostLink implements TransportListener {
                 processIncarnation,
                 Lane.MESSAGES,
                 Limits.MAX_FRAME_BYTES,
-                Handshake.MEMBERSHIP_CHANGES | Handshake.GUIDES | (engine.joins() ? Handshake.JOINS : 0),
+                Handshake.MEMBERSHIP_CHANGES
+                        | Handshake.GUIDES
+                        | Handshake.EXPECTED_MEMBERSHIP
+                        | (engine.joins() ? Handshake.JOINS : 0),
                 hostId,
                 engine.addresses().own(),
                 engine.stores().now(),

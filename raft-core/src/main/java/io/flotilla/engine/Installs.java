@@ -112,7 +112,7 @@ final class Installs {
         Install install = new Install(replica, header, record);
         groups.remove(record.groupId());
         byGroup.put(record.groupId(), install);
-        replica.takeAwaitingReady().forEach(place);
+        replica.takeRepeatable().forEach(place);
         replica.failPending(new FlotillaException.Unavailable(
                 Outcome.UNKNOWN, replica.key() + " " + install.words() + "; try again", null));
         replica.handle().machine().stopSaving();
@@ -184,8 +184,7 @@ final class Installs {
     }
 
     private void recover(Install install, InitialState next) {
-        install.failed = false;
-        context.transfers().recover(new Recovery(install.replica.handle(), next, context.events()));
+        install.failed = !context.transfers().recover(new Recovery(install.replica.handle(), next, context.events()));
     }
 
     /** A state machine makes itself from a snapshot. */
@@ -212,6 +211,14 @@ final class Installs {
             if (caretaker != null) {
                 caretaker.note(install.words() + ", and tries again: " + order.reason());
             }
+        }
+    }
+
+    /** The old state machine is released, so its successor can be created. */
+    void onReleased(ReplicaHandle handle) {
+        Install install = byGroup.get(handle.key().groupId());
+        if (install != null && install.next != null && install.replica.handle() == handle) {
+            recover(install, install.next);
         }
     }
 

@@ -1,6 +1,8 @@
 package io.flotilla.engine;
 
+import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.Membership;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import java.util.ArrayList;
@@ -101,6 +103,16 @@ final class Leaders {
             long member = leader.memberOn(hostId);
             if (member != 0) {
                 groups.input(leader, new LocalInput.Unreachable(member));
+            }
+        }
+    }
+
+    /** Lets leaders record the store incarnation of new members, which are not invited before that. */
+    void recordStores(KnownStores stores) {
+        for (Replica leader : new ArrayList<>(leaders)) {
+            Membership membership = leader.raft().membership();
+            if (membership.isChanging() || !membership.learners().isEmpty()) {
+                groups.input(leader, new LocalInput.StoresMet(stores));
             }
         }
     }

@@ -127,7 +127,9 @@ final class Lifecycle {
                 && invited.add(message.groupId())) {
             Invitation invitation = new Invitation(
                     message.groupId(), message.groupUid(), message.to(), message.from(), fromHost, fromStore);
-            services.settle(() -> context.events().onInvited(invitation));
+            if (!context.transfers().recover(() -> context.events().onInvited(invitation))) {
+                invited.remove(message.groupId()); // the leader repeats its invitation
+            }
         }
     }
 
@@ -136,6 +138,7 @@ final class Lifecycle {
     void start(Control.Start start) {
         long groupId = start.handle().config().groupId();
         expected.remove(groupId);
+        invited.remove(groupId);
         if (installs.isUnderWay(groupId)) {
             replaceCaretaker(start);
             return;
@@ -147,17 +150,13 @@ final class Lifecycle {
             return;
         }
         if (start.bootstrap() == null) {
-            if (start.record() != null) {
-                writes.add(start.record());
-            }
+            start.records().forEach(writes::add);
             admit(start);
             return;
         }
         bootstrapping.put(groupId, start);
         writes.add(start.bootstrap());
-        if (start.record() != null) {
-            writes.add(start.record());
-        }
+        start.records().forEach(writes::add);
         writes.whenDurable(() -> {
             if (bootstrapping.remove(groupId, start)) {
                 admit(start);
@@ -279,13 +278,17 @@ final class Lifecycle {
     /** The state machine has recovered: its replica takes the place of the caretaker, whose log it goes on with. */
     private void replaceCaretaker(Control.Start start) {
         long groupId = start.handle().config().groupId();
-        groups.act();
         Replica caretaker = installs.end(groupId);
         if (caretaker == null || caretaker.failure() != null) {
             String words = caretaker == null
                     ? "its protocol cannot start"
                     : caretaker.handle().words();
-            start.handle().publishRole("failed", words);
+            start.handle()
+                    .publishRole(
+                            caretaker == null
+                                    ? "failed"
+                                    : caretaker.handle().status().role(),
+                            words);
             if (caretaker != null) {
                 groups.add(caretaker);
             }
@@ -294,11 +297,9 @@ final class Lifecycle {
         caretaker.handle().retire();
         InitialState from =
                 caretaker.raft().restart().withAppliedIndex(start.start().appliedIndex());
-        Control.Start next = new Control.Start(start.handle(), from, null, null, List.of(), null);
+        Control.Start next = new Control.Start(start.handle(), from, null, List.of(), List.of(), null);
         bootstrapping.put(groupId, next);
-        if (start.record() != null) {
-            writes.add(start.record());
-        }
+        start.records().forEach(writes::add);
         writes.afterAll(() -> {
             if (bootstrapping.remove(groupId, next)) {
                 run(next);
@@ -310,8 +311,8 @@ final class Lifecycle {
 
     void stop(Control.Stop stop) {
         promise(stop.done());
-        // One that was started in this very turn acts now or never: to act later would arm its timer again.
-        groups.act();
+        expected.remove(stop.groupId());
+        invited.remove(stop.groupId());
         Control.Start early = takeEarly(stop.groupId());
         if (early != null) {
             early.handle().retire();

@@ -28,8 +28,8 @@ public final class Pins {
 
     /** Hosts of a release that knows neither changes of membership nor snapshots that are sent. */
     private final Set<String> older = new TreeSet<>();
-    /** Hosts that say where a group is led. */
-    private final Set<String> guides = new TreeSet<>();
+    /** The feature bits of each host's last handshake with this process. */
+    private final Map<String, Long> featuresByHost = new TreeMap<>();
 
     private volatile boolean allAreNew = true;
 
@@ -46,11 +46,7 @@ public final class Pins {
     /** A host was met, with this store: the one that is pinned, or another. */
     synchronized void met(String hostId, long incarnation, long features) {
         boolean isNew = (features & Handshake.MEMBERSHIP_CHANGES) != 0;
-        if ((features & Handshake.GUIDES) != 0) {
-            guides.add(hostId);
-        } else {
-            guides.remove(hostId);
-        }
+        featuresByHost.put(hostId, features);
         if (isNew ? older.remove(hostId) : older.add(hostId)) {
             allAreNew = older.isEmpty();
         }
@@ -95,7 +91,14 @@ public final class Pins {
 
     /** Hosts that answer who asks where a group is led, as far as they were met by this process, in order. */
     synchronized List<String> guides() {
-        return List.copyOf(guides);
+        return featuresByHost.keySet().stream()
+                .filter(host -> !lacksFeature(host, Handshake.GUIDES))
+                .toList();
+    }
+
+    /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
+    synchronized boolean lacksFeature(String hostId, long feature) {
+        return (featuresByHost.getOrDefault(hostId, feature) & feature) == 0;
     }
 
     /** The stores as they were met. */

@@ -9,6 +9,7 @@ import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.DistantProposal;
 import io.flotilla.request.EngineThreads;
+import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
@@ -80,8 +81,8 @@ public final class StepWorker implements EngineAgent {
                 inbox, context, timers, groups, writes, outbound, forwarding, userCode, saves, this::holdBack);
         this.lifecycle = new Lifecycle(context, timers, groups, writes, services, saves, counters, this::place);
         this.downloads = new Downloads(context.transfers(), inbox, timers, groups, forwarding, lifecycle.installs());
-        this.early = new EarlyRequests(lifecycle, groups, userCode, timers);
         this.elsewhere = new Elsewhere(context, groups, timers, outbound, forwarding, userCode, this::place);
+        this.early = new EarlyRequests(lifecycle, groups, userCode, timers, elsewhere::adopt);
         this.others = new OtherGroups(groups, lifecycle, timers, outbound);
         this.orphans = new Orphans(context, groups, outbound);
         this.records = new RecordWrites(writes, services);
@@ -245,8 +246,8 @@ public final class StepWorker implements EngineAgent {
             groups.guarded(replica, (r, now) -> r.transfer(transfer, now));
         } else if (request instanceof ReadyRequest ready) {
             replica.awaitReady(ready);
-        } else if (request instanceof ReconfigureRequest reconfigure) {
-            groups.guarded(replica, (r, now) -> r.reconfigure(reconfigure, now));
+        } else if (request instanceof ReconfigureRequest || request instanceof MembershipRequest) {
+            replica.membershipCall(request);
         } else if (request instanceof SnapshotRequest snapshot) {
             replica.snapshot(snapshot);
         }
@@ -318,6 +319,7 @@ public final class StepWorker implements EngineAgent {
         } else if (report instanceof Report.AnswersLost lost) {
             forwarding.onLost(lost.hostId());
         } else if (report instanceof Report.Connected connected) {
+            groups.leaders().recordStores(context.pins().stores());
             Long pin = context.pins().durablePin(connected.hostId());
             if (pin != null && number == 0) {
                 outbound.send(connected.hostId(), new HostMessage.Pinned(pin));
@@ -384,6 +386,8 @@ public final class StepWorker implements EngineAgent {
             lifecycle.expect(expect.groupId());
         } else if (order instanceof Control.NotRecovered failed) {
             lifecycle.installs().onNotRecovered(failed, timers.nowNs());
+        } else if (order instanceof Control.Released released) {
+            lifecycle.installs().onReleased(released.handle());
         } else if (order instanceof Control.Save save) {
             records.save(save);
         } else if (order instanceof Control.Drain drain) {

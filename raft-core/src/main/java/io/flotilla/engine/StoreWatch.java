@@ -13,6 +13,9 @@ import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.spi.WriteBatch.RecordWrite;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +50,12 @@ final class StoreWatch implements LogWriter.Companion {
     private final SeenStores seen;
 
     private volatile @Nullable String wentBack;
+    private volatile boolean splitBrain;
+
+    /** The other initial members of each group that this store has bootstrapped. Guarded by this. */
+    private final Set<List<String>> bootstrapped = new LinkedHashSet<>();
+    /** A peer that knew this host with another store; null if none has connected. Guarded by this. */
+    private @Nullable SeenRecord formerStore;
 
     /** Owned by the log writer, as what follows. */
     private long commits;
@@ -73,7 +82,7 @@ final class StoreWatch implements LogWriter.Companion {
         byte[] record = records.get(WENT_BACK_KEY);
         if (record != null) {
             SeenRecord contradiction = HostIdentity.decode(WENT_BACK_KEY, record, SeenRecord.class);
-            wentBack = words(hostId, contradiction.hostId(), contradiction.point());
+            wentBack = ownFailure(contradiction.hostId(), contradiction.point());
         }
     }
 
@@ -98,6 +107,11 @@ final class StoreWatch implements LogWriter.Companion {
     @Nullable
     String wentBack() {
         return wentBack;
+    }
+
+    /** Whether the host is disabled because its data belongs to a second cluster. */
+    boolean isSplitBrain() {
+        return splitBrain;
     }
 
     /** Where this host's store is, on record. */
@@ -125,6 +139,10 @@ final class StoreWatch implements LogWriter.Companion {
     void judge(Handshake remote, boolean wasCalled) throws HandshakeRefusedException {
         if (wentBack == null && !history.contains(remote.seen())) {
             onWentBack(remote.hostId(), remote.seen());
+        }
+        if (remote.seen().isKnown()
+                && remote.seen().store() != history.beginning().store()) {
+            onFormerStore(new SeenRecord(remote.hostId(), remote.seen()));
         }
         String why = wentBack;
         if (why != null) {
@@ -172,11 +190,43 @@ final class StoreWatch implements LogWriter.Companion {
         if (wentBack != null) {
             return;
         }
-        String why = words(hostId, witness, point);
+        String why = ownFailure(witness, point);
         wentBack = why;
         takeOut(why);
         byte[] record = RecordCodec.encode(new SeenRecord(witness, point));
         engine.saveRecord(new RecordWrite(WENT_BACK_KEY, record), () -> {});
+    }
+
+    /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
+    synchronized void onBootstrapped(List<String> otherHosts) {
+        if (bootstrapped.add(otherHosts) && formerStore != null) {
+            onFormerStore(formerStore);
+        }
+    }
+
+    /**
+     * Detects a split brain: the host lost its store and bootstrapped a group again instead of joining. A group that still
+     * waits for an initial member is harmless, because that member refuses the new store.
+     */
+    private synchronized void onFormerStore(SeenRecord former) {
+        formerStore = former;
+        if (!engine.joins()
+                && bootstrapped.stream()
+                        .anyMatch(hosts -> engine.pins().missing(hosts).isEmpty())) {
+            onWentBack(former.hostId(), former.point());
+        }
+    }
+
+    private String ownFailure(String peer, StorePoint point) {
+        if (point.store() == history.beginning().store()) {
+            return words(hostId, peer, point);
+        }
+        splitBrain = true;
+        return "the data directory of host " + hostId
+                + " was wiped or replaced, and the host bootstrapped a second cluster: host " + peer
+                + " knows it with store " + Long.toHexString(point.store())
+                + ". All replicas on this host are disabled, and writes that it accepted since are not in the original cluster."
+                + " Rejoin with an empty data directory";
     }
 
     private void takeOut(String why) {

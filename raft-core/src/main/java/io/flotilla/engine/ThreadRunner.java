@@ -70,6 +70,7 @@ public final class ThreadRunner implements AgentRunner {
         }
 
         private void idle() {
+            Thread.interrupted(); // park returns at once while user code has left the flag set
             if (state.compareAndSet(BUSY, PARKED)) {
                 long deadline = agent.nextDeadlineNs();
                 if (deadline == Long.MAX_VALUE) {

@@ -53,9 +53,9 @@ final class Transfers {
         var unused = files.offer(work);
     }
 
-    /** Runs the recovery of a state machine; those that are too many wait. Not run when the host closes. */
-    void recover(Runnable recovery) {
-        var unused = recoveries.offer(recovery);
+    /** Queues the opening or recovery of a state machine; false if the queue is full or the host is closing. */
+    boolean recover(Runnable recovery) {
+        return recoveries.offer(recovery);
     }
 
     void start(AgentRunner by, AgentRunner.FailureListener listener) {

@@ -7,7 +7,6 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LogWrite;
-import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
@@ -27,7 +26,6 @@ import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -149,9 +147,8 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public void askToReconfigure(String leaderHost, ReplicaHandle origin, SortedMap<String, MemberSpec> target) {
-        long groupId = origin.config().groupId();
-        outbound.send(leaderHost, new HostRequest.Reconfigure(0, groupId, origin.groupUid(), 0, target));
+    public boolean lacksFeature(String hostId, long feature) {
+        return context.pins().lacksFeature(hostId, feature);
     }
 
     @Override
@@ -193,11 +190,10 @@ final class WorkerServices implements ReplicaServices {
         // What was written before must not come after the end of the log.
         writes.afterAll(() -> {
             writes.add(new WriteBatch.RecordWrite(HostIdentity.removedKey(key.groupId()), note));
-            writes.add(new WriteBatch.RecordWrite(HostIdentity.groupKey(key.groupId()), null));
-            writes.add(new WriteBatch.RecordWrite(HostIdentity.membershipsKey(key.groupId()), null));
+            HostIdentity.replicaKeys(key.groupId())
+                    .forEach(record -> writes.add(new WriteBatch.RecordWrite(record, null)));
             SnapshotRecord snapshot = replica.handle().snapshot();
             if (snapshot != null) {
-                writes.add(new WriteBatch.RecordWrite(HostIdentity.snapshotKey(key.groupId()), null));
                 writes.whenDurable(() -> saves.delete(snapshot.name()));
             }
             writes.remove(key);

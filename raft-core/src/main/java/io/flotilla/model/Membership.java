@@ -99,6 +99,11 @@ public record Membership(
         return voters.containsKey(replicaId) || (outgoing.contains(replicaId) && !witnesses.containsKey(replicaId));
     }
 
+    /** Returns whether the host has a replica in either configuration, in any role. */
+    public boolean hasHost(String hostId) {
+        return members.values().stream().anyMatch(member -> member.hostId().equals(hostId));
+    }
+
     /** True while some member is not yet what a change wants it to be. */
     public boolean isChanging() {
         return isJoint() || members.values().stream().anyMatch(member -> member.role() != member.target());

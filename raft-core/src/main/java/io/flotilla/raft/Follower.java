@@ -45,6 +45,10 @@ class Follower extends Role {
             raft().election().campaign(false);
         } else {
             raft().election().ask();
+            if (raft().leaderId() != 0) {
+                // A learner must notice a lost leader too, or it would report ready forever.
+                raft().becomeFollower(raft().term(), 0);
+            }
         }
     }
 

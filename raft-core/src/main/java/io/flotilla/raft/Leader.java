@@ -301,7 +301,6 @@ final class Leader extends Role {
 
     /** Takes the next step of a change when it is due. @return true if this leader has left its group, and leads no more */
     private boolean goOnChanging() {
-        replication.welcome();
         append(change.next());
         if (change.isOver()) {
             sayFarewell();
@@ -316,6 +315,7 @@ final class Leader extends Role {
         long index = replication.reachedByQuorum();
         if (index > log.commit() && log.termAt(index) == raft().term()) {
             log.commitTo(index);
+            replication.welcome();
         }
     }
 

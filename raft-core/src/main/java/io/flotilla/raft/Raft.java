@@ -109,6 +109,12 @@ final class Raft {
                 becomeFollower(message.term(), message.kind().isFromLeader() ? message.from() : 0);
             }
             role.step(message);
+            if (!membership().learners().isEmpty()
+                    && role.kind() == RoleKind.FOLLOWER
+                    && passiveKind() == RoleKind.LEARNER) {
+                enter(passiveRole()); // the demotion of this voter has just been committed
+                announce();
+            }
         }
     }
 

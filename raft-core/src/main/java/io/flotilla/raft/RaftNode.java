@@ -101,9 +101,14 @@ public final class RaftNode {
         return raft.membership();
     }
 
-    /** True if the membership is, or will be without another word, what {@code target} asks for. */
-    public boolean isHeadingFor(SortedMap<String, MemberSpec> target, KnownStores stores) {
-        return Reconfiguration.leadsTo(raft.membership(), target, stores);
+    /** Whether {@code membership} matches {@code target}, or will once its pending change completes. */
+    public static boolean leadsTo(Membership membership, SortedMap<String, MemberSpec> target, KnownStores stores) {
+        return Reconfiguration.leadsTo(membership, target, stores);
+    }
+
+    /** The newest membership that is known to be committed. */
+    public MembershipEntry committedMembership() {
+        return raft.log().memberships().committed(commitIndex());
     }
 
     /** True if no change of the membership is under way, and the last one is known to be committed. */
@@ -114,6 +119,11 @@ public final class RaftNode {
     /** What the change that is under way makes of the membership: a replica that it removes hears of no later step. */
     public Membership finishedMembership() {
         return Reconfiguration.outcome(raft.membership());
+    }
+
+    /** The membership that a change from {@code current}, which is not joint, to {@code target} would end with. */
+    public static Membership outcomeOf(Membership current, SortedMap<String, MemberSpec> target, KnownStores stores) {
+        return Reconfiguration.outcome(Reconfiguration.begin(current, target, stores));
     }
 
     /** Index of the log entry that made the membership in force: the id of the configuration change. */

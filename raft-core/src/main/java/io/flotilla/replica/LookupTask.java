@@ -27,7 +27,8 @@ public final class LookupTask implements GroupWork {
     /** True if a lookup might wait, for a disk as a rule. */
     public boolean mayBlock() {
         for (int i = 0; i < reads.size(); i++) {
-            if (handle.machine().lookupMayBlock(reads.get(i).query())) {
+            Object query = reads.get(i).query();
+            if (query != ReadRequest.BARRIER && handle.machine().lookupMayBlock(query)) {
                 return true;
             }
         }
@@ -49,9 +50,11 @@ public final class LookupTask implements GroupWork {
         Object answer = null;
         FlotillaException failure = null;
         try {
-            answer = handle.machine().lookup(read.query());
+            answer = read.query() == ReadRequest.BARRIER
+                    ? null
+                    : handle.machine().lookup(read.query());
         } catch (Throwable e) { // whatever user code throws is its caller's, and no thread's of the host
-            failure = new FlotillaException.LookupFailed(e);
+            failure = handle.lookupFailure(e);
         }
         if (!completions.isElsewhere()) {
             settle(read, answer, failure);

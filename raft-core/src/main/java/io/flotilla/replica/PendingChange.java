@@ -2,147 +2,202 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostRequest;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.request.ReconfigureRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The change of members that a caller of this replica waits for. It asks the leader, and again while nothing comes of it: to ask for what is under way or
- * done changes nothing. That it is done is seen in this replica's own log, whoever led meanwhile. One at a time. Owned by the step worker.
+ * One membership change, carried out as a compare-and-set loop. The edit is applied to the committed membership and
+ * sent with that membership's index. The leader ignores it if its own index differs, so neither a stale view nor a
+ * delayed message can undo another change. The result is read from the local log. Owned by the step worker.
  */
 final class PendingChange {
-    /** The leader is asked again after this long in which the membership did not head for the target. */
-    private static final long ASK_AGAIN_NS = 500_000_000L;
+    private static final long RETRY_NS = 200_000_000L;
 
+    private final ReconfigureRequest request;
+    private final MembershipEdit edit;
     private final Replica replica;
-    private final ReplicaKey key;
     private final RaftNode raft;
     private final ReplicaServices services;
-    private @Nullable ReconfigureRequest request;
-    /** The membership headed for the target: if it does so no more, another change has taken its place. */
-    private boolean begun;
 
-    private long askedNs;
+    /** Index of the membership for which the request was last sent; -1 if it never was. */
+    private long sentForIndex = -1;
 
-    PendingChange(Replica replica, ReplicaServices services) {
+    private long sentNs;
+    /** A committed membership included this edit in its target. */
+    private boolean accepted;
+
+    PendingChange(ReconfigureRequest request, Replica replica, ReplicaServices services) {
+        this.request = request;
+        this.edit = request.edit();
         this.replica = replica;
-        this.key = replica.key();
         this.raft = replica.raft();
         this.services = services;
     }
 
-    boolean isEmpty() {
-        return request == null;
+    boolean isAccepted() {
+        return accepted;
     }
 
-    void add(ReconfigureRequest asked, long nowNs) {
-        if (request != null) {
-            services.fail(
-                    asked,
-                    new FlotillaException.Busy("a change of the members of " + key + " was asked for here already"));
-            return;
-        }
-        String older = services.olderHost(asked.target().keySet());
-        if (older != null) {
-            services.fail(
-                    asked,
-                    new FlotillaException.InvalidRequest("host " + older
-                            + " runs a release that knows no changes of members: upgrade it before " + key
-                            + " changes its own"));
-            return;
-        }
-        request = asked;
-        begun = false;
-        askedNs = nowNs - ASK_AGAIN_NS;
-        goOn(nowNs);
+    /** Whether the group may have acted on the request. */
+    boolean hasStarted() {
+        return accepted || sentForIndex >= 0;
     }
 
-    /** Looks how far the change is. {@code nowNs} is protocol time. */
-    void goOn(long nowNs) {
-        ReconfigureRequest asked = request;
-        if (asked == null) {
-            return;
-        }
+    /** Takes the next step, and returns whether the caller has been answered. Call only after a commit barrier. */
+    boolean advance(long nowNs) {
+        MembershipEntry committed = raft.committedMembership();
+        Membership current = committed.membership();
         KnownStores stores = services.stores();
-        if (raft.isHeadingFor(asked.target(), stores)) {
-            begun = true;
-            if (raft.isMembershipSettled()) {
-                Membership now = raft.membership();
-                request = null;
-                services.settle(() -> asked.answer(now));
-            }
-        } else if (begun) {
-            request = null;
-            services.fail(
-                    asked,
-                    new FlotillaException.Busy(key + " has another change of members under way, which took the"
-                            + " place of this one; its members are "
-                            + raft.membership().all()));
-        } else if (nowNs - askedNs >= ASK_AGAIN_NS) {
-            askedNs = nowNs;
-            ask(asked.target(), stores, nowNs);
+        SortedMap<String, MemberSpec> target = edit.targetOf(current);
+        long expected =
+                edit instanceof MembershipEdit.Replace replace ? replace.expectedIndex() : MembershipEdit.ANY_INDEX;
+        boolean included = isIncluded(current, stores);
+        if (expected != MembershipEdit.ANY_INDEX
+                && expected != committed.index()
+                && !accepted
+                && !(hasStarted() && included)) {
+            return fail(new FlotillaException.MembershipChanged(
+                    conflictOutcome(committed, expected), request.groupId(), expected, committed.index()));
         }
+        if (!hasStarted()
+                && edit instanceof MembershipEdit.OneHost one
+                && one.spec() == null
+                && !current.hasHost(one.hostId())) {
+            return fail(MembershipTargets.notAMember(request.groupId(), one.hostId(), current));
+        }
+        if (included) {
+            accepted = true;
+            return isComplete(current) && answer(current);
+        }
+        if (accepted) {
+            return fail(new FlotillaException.Busy(replica.key()
+                    + " the membership change was replaced by a later one; the members are " + current.all()));
+        }
+        if (current.isJoint()
+                || committed.index() != raft.membershipIndex()
+                || (sentForIndex == committed.index() && nowNs - sentNs < RETRY_NS)) {
+            return false;
+        }
+        return send(committed, target, expected != MembershipEdit.ANY_INDEX, nowNs);
     }
 
-    /** The group has removed this replica, which hears of no later step: if that was what the caller asked for, it is done. */
-    void onRemoved() {
-        ReconfigureRequest asked = request;
-        if (asked != null && raft.isHeadingFor(asked.target(), services.stores())) {
-            Membership then = raft.finishedMembership();
-            request = null;
-            services.settle(() -> asked.answer(then));
-        }
+    private boolean isIncluded(Membership current, KnownStores stores) {
+        return RaftNode.leadsTo(current, edit.targetOf(current), stores);
     }
 
-    private void ask(SortedMap<String, MemberSpec> target, KnownStores stores, long nowNs) {
-        if (raft.role() == RoleKind.LEADER) {
-            raft.step(new LocalInput.Reconfigure(target, stores), nowNs);
-        } else if (!replica.hostOf(raft.leaderId()).isEmpty()) {
-            services.askToReconfigure(replica.hostOf(raft.leaderId()), replica.handle(), target);
-        }
+    private boolean isComplete(Membership current) {
+        return !current.isJoint()
+                && current.members().values().stream()
+                        .noneMatch(member -> edit.concerns(member) && member.role() != member.target());
     }
 
-    /** The caller waits no longer. */
-    void checkDeadline(long nowNs) {
-        ReconfigureRequest asked = request;
-        if (asked != null && asked.deadlineNs() - nowNs <= 0) {
-            request = null;
-            services.fail(
-                    asked,
-                    new FlotillaException.DeadlineExceeded(
-                            Outcome.UNKNOWN,
-                            begun
-                                    ? key + " is still changing its members (to wait on, ask for the same again): "
-                                            + waitsFor(raft.membership())
-                                    : key + " found no leader that could begin to change its members"));
-        }
+    /** A request that was sent is known to have had no effect only if another change directly follows its index. */
+    private Outcome conflictOutcome(MembershipEntry committed, long expected) {
+        MembershipEntry previous = raft.membershipAt(committed.index() - 1);
+        return !hasStarted() || (previous != null && previous.index() == expected)
+                ? Outcome.NOT_APPLIED
+                : Outcome.UNKNOWN;
     }
 
-    private static String waitsFor(Membership membership) {
-        List<String> hosts = new ArrayList<>();
-        membership.members().values().forEach(member -> {
+    private boolean send(
+            MembershipEntry committed, SortedMap<String, MemberSpec> target, boolean conditional, long nowNs) {
+        String leaderHost = replica.hostOf(raft.leaderId());
+        if (leaderHost.isEmpty()) {
+            return false;
+        }
+        boolean leads = raft.role() == RoleKind.LEADER;
+        boolean checksIndex = leads || !services.lacksFeature(leaderHost, Handshake.EXPECTED_MEMBERSHIP);
+        String older = conditional && !checksIndex ? leaderHost : services.olderHost(target.keySet());
+        String problem = older != null
+                ? "host " + older + " runs a release that does not support this change; upgrade it first"
+                : MembershipTargets.problem(committed.membership(), target, services.stores());
+        if (problem != null) {
+            return fail(MembershipTargets.invalid(request.groupId(), problem));
+        }
+        sentForIndex = committed.index();
+        sentNs = nowNs;
+        if (leads) {
+            raft.step(new LocalInput.Reconfigure(target, services.stores()), nowNs);
+        } else {
+            long index = checksIndex ? committed.index() : MembershipEdit.ANY_INDEX;
+            services.send(
+                    leaderHost,
+                    new HostRequest.Reconfigure(0, request.groupId(), replica.groupUid(), 0, target, index));
+        }
+        return false;
+    }
+
+    /** The local replica was removed and sees no further entries. Returns whether that completed this change. */
+    boolean onRemoved() {
+        Membership last = raft.finishedMembership();
+        Member self = last.members().get(replica.key().replicaId());
+        if (hasStarted() && self != null && edit.equals(new MembershipEdit.OneHost(self.hostId(), null))) {
+            // A learner never receives the entry that removes it.
+            SortedMap<String, MemberSpec> target = edit.targetOf(last);
+            return MembershipTargets.problem(target) == null
+                    && answer(RaftNode.outcomeOf(last, target, services.stores()));
+        }
+        return hasStarted()
+                && !last.contains(replica.key().replicaId())
+                && isIncluded(last, services.stores())
+                && answer(last);
+    }
+
+    /** The error at the deadline. It names the hosts for which the group is waiting. */
+    FlotillaException timeout() {
+        return new FlotillaException.DeadlineExceeded(
+                hasStarted() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
+                replica.key() + " the membership change timed out: " + waitingFor(raft.membership()));
+    }
+
+    private String waitingFor(Membership current) {
+        List<String> pending = new ArrayList<>();
+        List<String> newVoters = new ArrayList<>();
+        List<String> oldVoters = new ArrayList<>();
+        current.members().forEach((id, member) -> {
             if (member.role() != member.target()) {
-                hosts.add("host " + member.hostId() + " is " + member.role().words() + " and is to be "
+                pending.add("host " + member.hostId() + " is " + member.role().words() + " and is to be "
                         + member.target().words());
             }
+            if (member.target() == MemberRole.VOTER) {
+                newVoters.add(member.hostId());
+            }
+            if (current.outgoing().contains(id)) {
+                oldVoters.add(member.hostId());
+            }
         });
-        return hosts.isEmpty() ? "the last step is being committed" : String.join(", ", hosts);
+        if (current.isJoint()) {
+            return "the group is in joint consensus, which cannot be cancelled; it needs a majority of " + oldVoters
+                    + " and a majority of " + newVoters;
+        }
+        if (accepted && !pending.isEmpty()) {
+            return String.join(", ", pending) + "; it stays pending until every new voter and a majority of "
+                    + newVoters + " have caught up; start those hosts, or cancel it with the opposite change";
+        }
+        return "it needs a leader and a majority of " + current.voters().values();
     }
 
-    void fail(FlotillaException cause) {
-        ReconfigureRequest asked = request;
-        if (asked != null) {
-            request = null;
-            services.fail(asked, cause);
-        }
+    private boolean answer(Membership result) {
+        services.settle(() -> request.answer(result));
+        return true;
+    }
+
+    private boolean fail(FlotillaException cause) {
+        services.fail(request, cause);
+        return true;
     }
 }

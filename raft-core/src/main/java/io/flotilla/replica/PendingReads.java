@@ -74,6 +74,11 @@ final class PendingReads {
         return batch.lastId;
     }
 
+    /** Returns a new readId for a ReadIndex request that is tracked elsewhere. */
+    long nextId() {
+        return ++lastReadId;
+    }
+
     /** The protocol answered {@code readId}. */
     void onIndex(long readId, long index) {
         for (Batch batch : issued) {

@@ -12,7 +12,7 @@ import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
-import io.flotilla.request.ReconfigureRequest;
+import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class PendingRequests {
     private final boolean serialLookups;
 
     private final List<ReadyRequest> awaitingReady = new ArrayList<>(1);
-    private final PendingChange change;
+    private final PendingChanges changes;
     private @Nullable TransferRequest transfer;
 
     /**
@@ -70,7 +70,7 @@ final class PendingRequests {
         this.feed = feed;
         this.proposals = proposals;
         this.reads = new PendingReads(firstReadId);
-        this.change = new PendingChange(replica, services);
+        this.changes = new PendingChanges(replica, reads, services);
         this.serialLookups = handle.machine().kind() == StateMachineKind.IN_MEMORY && !services.appliesHere();
     }
 
@@ -81,7 +81,7 @@ final class PendingRequests {
                 && !feed.hasCallers()
                 && awaitingReady.isEmpty()
                 && transfer == null
-                && change.isEmpty();
+                && changes.isEmpty();
     }
 
     /** Reads that count against what may wait here: for their turn, their index, or its application. */
@@ -138,8 +138,8 @@ final class PendingRequests {
         }
     }
 
-    void add(ReconfigureRequest request, long nowNs) {
-        change.add(request, nowNs);
+    void addMembershipCall(Request request) {
+        changes.add(request);
     }
 
     // ---- the turn ---------------------------------------------------------------------------------------------------
@@ -153,6 +153,10 @@ final class PendingRequests {
         }
         if (!proposals.waiting().isEmpty()) {
             placeProposals(nowNs);
+        }
+        if (!changes.isEmpty()) {
+            changes.advance(nowNs);
+            any = true;
         }
         return any;
     }
@@ -185,7 +189,9 @@ final class PendingRequests {
     /** The protocol has answered reads, or a transfer. */
     void onUpdate(Update update) {
         for (int i = 0; i < update.reads.size(); i++) {
-            reads.onIndex(update.reads.get(i).readId(), update.reads.get(i).index());
+            Update.ReadReady ready = update.reads.get(i);
+            reads.onIndex(ready.readId(), ready.index());
+            changes.onReadIndex(ready.readId(), ready.index());
         }
         for (int i = 0; i < update.readsDropped.size(); i++) {
             failReads(reads.drop(update.readsDropped.get(i)), new FlotillaException.NoLeader(key.groupId()));
@@ -260,7 +266,7 @@ final class PendingRequests {
 
     /** The group has removed the replica. */
     void onRemoved() {
-        change.onRemoved();
+        changes.onRemoved();
     }
 
     // ---- failure ----------------------------------------------------------------------------------------------------
@@ -285,8 +291,7 @@ final class PendingRequests {
         if (!lateReads.isEmpty()) {
             failReads(lateReads, late(Outcome.NOT_APPLIED));
         }
-        change.checkDeadline(nowNs);
-        change.goOn(protocolNowNs);
+        changes.checkDeadlines(nowNs);
         long again = reads.retry(protocolNowNs - READ_RETRY_NS, protocolNowNs);
         if (again != 0) {
             raft.step(new LocalInput.Read(again), protocolNowNs);
@@ -319,10 +324,12 @@ final class PendingRequests {
         failAll(unavailable(reason, cause));
     }
 
-    /** Takes those that wait until the replica can serve. */
-    List<ReadyRequest> takeAwaitingReady() {
-        List<ReadyRequest> all = new ArrayList<>(awaitingReady);
+    /** Removes and returns the requests that the successor of this replica can serve after a snapshot install. */
+    List<Request> takeRepeatable() {
+        List<Request> all = new ArrayList<>(awaitingReady);
         awaitingReady.clear();
+        all.addAll(reads.takeAll());
+        all.addAll(changes.takeUnstarted());
         return all;
     }
 
@@ -337,7 +344,7 @@ final class PendingRequests {
         feed.takeLookups().forEach(lookup -> abandon(lookup, cause));
         awaitingReady.forEach(request -> services.fail(request, cause));
         awaitingReady.clear();
-        change.fail(cause);
+        changes.fail(cause);
         TransferRequest asked = transfer;
         if (asked != null) {
             transfer = null;

@@ -14,7 +14,7 @@ import io.flotilla.raft.RoleKind;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
-import io.flotilla.request.ReconfigureRequest;
+import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.statemachine.StateMachineKind;
@@ -54,6 +54,7 @@ public final class Replica {
     private long timerId;
     private long timerDeadlineNs = Long.MAX_VALUE;
     private boolean touched;
+    private boolean retired;
     /** On the worker's list of replicas where callers wait. */
     private boolean listedAsPending;
     /** On the worker's list of leaders whose commit index some member does not know. */
@@ -214,9 +215,9 @@ public final class Replica {
         requests.add(request, nowNs);
     }
 
-    /** Someone asks for other members; one at a time. */
-    public void reconfigure(ReconfigureRequest request, long nowNs) {
-        requests.add(request, nowNs);
+    /** Queues a read or a change of the membership. */
+    public void membershipCall(Request request) {
+        requests.addMembershipCall(request);
     }
 
     /** Someone wants a snapshot. */
@@ -281,7 +282,7 @@ public final class Replica {
         }
         // What became committed is applied first: completed callers propose again, and that goes out in this turn.
         drain();
-        if (requests.submit(nowNs)) {
+        if (failure == null && requests.submit(nowNs)) {
             drain();
         }
         publish();
@@ -403,9 +404,9 @@ public final class Replica {
         snapshots.checkDeadlines(nowNs);
     }
 
-    /** Takes those that wait until the replica can serve: another will answer them. */
-    public List<ReadyRequest> takeAwaitingReady() {
-        return requests.takeAwaitingReady();
+    /** Removes and returns the requests that the successor of this replica can serve after a snapshot install. */
+    public List<Request> takeRepeatable() {
+        return requests.takeRepeatable();
     }
 
     /** Tells every caller that waits here. */
@@ -477,11 +478,16 @@ public final class Replica {
 
     // ---- notes of the worker ----------------------------------------------------------------------------------------
 
-    /** Marks the replica as having something to do this turn; false if it was marked already. */
+    /** Marks the replica as having work in this iteration; false if it was already marked, or is retired. */
     public boolean touch() {
-        boolean first = !touched;
+        boolean first = !touched && !retired;
         touched = true;
         return first;
+    }
+
+    /** The replica never acts again, so it gives its state machine no more work. */
+    public void retire() {
+        retired = true;
     }
 
     /** Notes that the replica is on (off) the worker's list of those where callers wait; true if that is a change. */

@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
+import io.flotilla.Outcome;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
@@ -45,6 +46,8 @@ public final class ReplicaHandle {
 
     /** The newest snapshot on record. */
     private volatile @Nullable SnapshotRecord snapshot;
+
+    private volatile long fetchedBytes;
 
     /** @param worker number of the step worker that owns the replica */
     public ReplicaHandle(
@@ -98,6 +101,15 @@ public final class ReplicaHandle {
         snapshot = newest;
     }
 
+    /** Bytes received so far of the snapshot that was last fetched from another host. */
+    public long fetchedBytes() {
+        return fetchedBytes;
+    }
+
+    public void publishFetched(long bytes) {
+        fetchedBytes = bytes;
+    }
+
     /** Counts {@code bytes} against the limits of proposals of the group and of the host; false, and nothing counted, when one is reached. */
     public boolean admit(long bytes) {
         return limit.admit(bytes);
@@ -117,6 +129,14 @@ public final class ReplicaHandle {
                         + memory.limitBytes();
         return new FlotillaException.Busy(
                 "group " + config.groupId() + " has " + used + " bytes of proposals under way; " + reached);
+    }
+
+    /** The error for a lookup that threw {@code cause}. */
+    public FlotillaException lookupFailure(Throwable cause) {
+        return machine.isClosed()
+                ? new FlotillaException.Unavailable(
+                        Outcome.NOT_APPLIED, key() + " the state machine is closed: " + words(), cause)
+                : new FlotillaException.LookupFailed(cause);
     }
 
     /** Gives back what {@link #admit} counted. */

@@ -5,7 +5,6 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LogWrite;
-import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
@@ -17,7 +16,6 @@ import io.flotilla.request.TransferRequest;
 import io.flotilla.spi.SnapshotStorage;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /** What a replica asks of the step worker that owns it. Called on that worker's thread, within its turn. */
@@ -58,8 +56,8 @@ public interface ReplicaServices {
     /** Sends a transfer request to the leader's host, once. */
     void forward(TransferRequest transfer, String leaderHost, ReplicaHandle origin);
 
-    /** Asks the leader's host to begin a change of members; repeated by whoever waits for it. */
-    void askToReconfigure(String leaderHost, ReplicaHandle origin, SortedMap<String, MemberSpec> target);
+    /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
+    boolean lacksFeature(String hostId, long feature);
 
     /** The log stores that this host has met. */
     KnownStores stores();

@@ -13,6 +13,7 @@ import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotStorageException;
 import io.flotilla.statemachine.SnapshotAbortedException;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StorageFullException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -272,7 +273,9 @@ final class Snapshots {
     }
 
     private void onFailed(SaveTask task, Throwable failure, long nowNs) {
-        if (!(failure instanceof SnapshotStorageException || failure instanceof SnapshotAbortedException)) {
+        if (!(failure instanceof SnapshotStorageException
+                || failure instanceof SnapshotAbortedException
+                || failure instanceof StorageFullException)) {
             String reason = "state machine failed while it was saved at index "
                     + task.header().index() + ": " + failure;
             fail(task.callers, new FlotillaException.Unavailable(Outcome.NOT_APPLIED, reason, failure));

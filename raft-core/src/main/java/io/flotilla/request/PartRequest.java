@@ -1,15 +1,11 @@
 package io.flotilla.request;
 
-import java.util.concurrent.CompletableFuture;
-
 /** One part of a snapshot that this host fetches from another. Made by the engine itself. */
-public final class PartRequest extends CallerFuture<byte[]> implements Request {
-    private final long groupId;
+public final class PartRequest extends TimedRequest<byte[]> {
     private final long source;
     private final long index;
     private final long checksum;
     private final long offset;
-    private long deadlineNs;
 
     /**
      * @param source replica that offered the snapshot
@@ -18,17 +14,11 @@ public final class PartRequest extends CallerFuture<byte[]> implements Request {
      * @param offset of the first byte wanted
      */
     public PartRequest(long groupId, long source, long index, long checksum, long offset, long timeoutNs) {
-        this.groupId = groupId;
+        super(groupId, timeoutNs);
         this.source = source;
         this.index = index;
         this.checksum = checksum;
         this.offset = offset;
-        this.deadlineNs = timeoutNs;
-    }
-
-    @Override
-    public long groupId() {
-        return groupId;
     }
 
     public long source() {
@@ -45,20 +35,5 @@ public final class PartRequest extends CallerFuture<byte[]> implements Request {
 
     public long offset() {
         return offset;
-    }
-
-    @Override
-    public void start(long nowNs) {
-        deadlineNs += nowNs;
-    }
-
-    @Override
-    public long deadlineNs() {
-        return deadlineNs;
-    }
-
-    @Override
-    public CompletableFuture<?> future() {
-        return this;
     }
 }

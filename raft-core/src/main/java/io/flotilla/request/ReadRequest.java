@@ -1,43 +1,21 @@
 package io.flotilla.request;
 
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A linearizable read on its way, and the future its caller holds. */
-public final class ReadRequest extends CallerFuture<@Nullable Object> implements Request {
-    private final long groupId;
+public final class ReadRequest extends TimedRequest<@Nullable Object> {
+    /** A query that is answered with null instead of being passed to the state machine. */
+    public static final Object BARRIER = new Object();
+
     private final Object query;
-    /** Until {@link #start} the time allowed, from then on the deadline. */
-    private long deadlineNs;
 
     public ReadRequest(long groupId, Object query, long timeoutNs) {
-        this.groupId = groupId;
+        super(groupId, timeoutNs);
         this.query = query;
-        this.deadlineNs = timeoutNs;
-    }
-
-    @Override
-    public long groupId() {
-        return groupId;
     }
 
     /** What the state machine is asked. */
     public Object query() {
         return query;
-    }
-
-    @Override
-    public void start(long nowNs) {
-        deadlineNs += nowNs;
-    }
-
-    @Override
-    public long deadlineNs() {
-        return deadlineNs;
-    }
-
-    @Override
-    public CompletableFuture<?> future() {
-        return this;
     }
 }

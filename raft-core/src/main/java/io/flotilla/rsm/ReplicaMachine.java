@@ -7,7 +7,9 @@ import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.io.OutputStream;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +24,13 @@ public final class ReplicaMachine {
         void onResult(long index, long value, byte @Nullable [] data);
     }
 
-    private final ManagedStateMachine machine;
+    /** Replaced when closed, so that later calls fail and the user's state can be garbage collected. */
+    private volatile ManagedStateMachine machine;
+
+    /** Lookups in flight, plus one until the state machine is closed. */
+    private final AtomicInteger users = new AtomicInteger(1);
+
+    private final CompletableFuture<@Nullable Void> released = new CompletableFuture<>();
     private final StateMachineKind kind;
     private final BlockCommands commands = new BlockCommands();
     private volatile long appliedIndex;
@@ -116,7 +124,12 @@ public final class ReplicaMachine {
 
     /** Answers a query from the present state. */
     public @Nullable Object lookup(Object query) throws Exception {
-        return machine.lookup(query);
+        users.incrementAndGet();
+        try {
+            return machine.lookup(query);
+        } finally {
+            leave();
+        }
     }
 
     /**
@@ -202,7 +215,29 @@ public final class ReplicaMachine {
     /** Closes the machine. Nothing happens if that was done before. */
     public void close() throws Exception {
         if (closed.compareAndSet(false, true)) {
-            machine.close();
+            ManagedStateMachine open = machine;
+            machine = new NoMachine(kind, "it is closed");
+            try {
+                open.close();
+            } finally {
+                leave();
+            }
         }
+    }
+
+    private void leave() {
+        if (users.decrementAndGet() == 0) {
+            released.complete(null);
+        }
+    }
+
+    /** Whether {@link #close} was called. Any thread. */
+    public boolean isClosed() {
+        return closed.get();
+    }
+
+    /** Completes when the state machine is closed and every call has returned. Only then may its successor be created. */
+    public CompletableFuture<@Nullable Void> released() {
+        return released;
     }
 }

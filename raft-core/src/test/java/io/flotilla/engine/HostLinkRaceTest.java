@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -126,7 +127,8 @@ class HostLinkRaceTest {
         await().atMost(Duration.ofSeconds(30)).until(() -> engine.underWay().isEmpty());
         assertThat(transport.byRequest.values()).allMatch(count -> count.get() == 1);
         assertThat(transport.byRequest).hasSizeGreaterThan(1_000);
-        assertThat(engine.close(List.of())).isTrue();
+        assertThat(engine.close(CompletableFuture.completedFuture(null), List.of()))
+                .isTrue();
     }
 
     private static void send(TransportListener listener, String from, long first) {

@@ -32,6 +32,9 @@ final class HostCounter {
     private final int padding;
     volatile First beforeSave = NOTHING;
     volatile First beforeRecovery = NOTHING;
+    volatile Runnable beforeClose = () -> {};
+    volatile First beforePrepare = NOTHING;
+    volatile First beforeLookup = NOTHING;
     /** What is on disk: count, index of the last command. */
     private volatile long[] synced = {0, 0};
 
@@ -98,7 +101,8 @@ final class HostCounter {
         }
 
         @Override
-        public Object lookup(Object query) {
+        public Object lookup(Object query) throws Exception {
+            beforeLookup.run();
             return state[0];
         }
 
@@ -108,7 +112,8 @@ final class HostCounter {
         }
 
         @Override
-        public long[] prepareSnapshot() {
+        public long[] prepareSnapshot() throws Exception {
+            beforePrepare.run();
             return state;
         }
 
@@ -150,6 +155,7 @@ final class HostCounter {
 
         @Override
         public void close() {
+            beforeClose.run();
             open.decrementAndGet();
         }
     }

@@ -283,7 +283,7 @@ class IdentityTest {
                 .hasMessageContaining("CONCURRENT");
         assertThatThrownBy(() -> host.startReplica(GroupConfig.restart(2, 1), CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
-                .hasMessageContaining("founding members");
+                .hasMessageContaining("GroupConfig.founding");
         host.startReplica(GroupConfig.restart(1, 1), CounterMachine.factory());
         sim.awaitReady();
         assertThatThrownBy(() -> host.startReplica(GroupConfig.restart(1, 1), CounterMachine.factory()))

@@ -69,7 +69,7 @@ class MembershipChangeTest {
         four.runFor(1_000);
         assertThat(beside.failure(beside.host(1).removeMember(1, "h3", TIMEOUT)))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
-                .hasMessageContaining("host h4 runs a release that knows no changes of members: upgrade it");
+                .hasMessageContaining("host h4 runs a release that does not support this change; upgrade it");
         older.close();
         four.runFor(1_000);
         assertThat(beside.await(beside.host(1).removeMember(1, "h3", TIMEOUT)).voters())

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.awaitility.Awaitility;
@@ -208,33 +207,32 @@ class StopTest {
                         cause -> assertThat(cause.outcome()).isEqualTo(outcome));
     }
 
-    /** The start waits while another one makes its machine, and the closing waits too: whoever comes first, no machine stays open. */
+    /** The host closes while one start is still creating its state machine and another has finished. */
     @Test
     void aStartBesideTheClosingOfItsHostLeavesNoMachineOpen() throws InterruptedException {
         CountDownLatch making = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);
         HangingMachine machine = new HangingMachine();
-        AtomicInteger made = new AtomicInteger();
+        HangingMachine slow = new HangingMachine();
         SoloHost solo = new SoloHost(EngineConfig.DEFAULT, null);
         Thread first = start(solo, 1, StateMachineFactory.inMemory((group, replica) -> {
             making.countDown();
             await(goOn);
-            return new HangingMachine();
+            return slow;
         }));
         making.await();
-        Thread second = start(solo, 2, StateMachineFactory.inMemory((group, replica) -> {
-            made.incrementAndGet();
-            return machine;
-        }));
-        awaitBlocked(second);
+        start(solo, 2, StateMachineFactory.inMemory((group, replica) -> machine))
+                .join();
         Thread closing = new Thread(solo::close);
         closing.start();
-        awaitBlocked(closing);
+        Awaitility.await()
+                .atMost(SoloHost.TIMEOUT)
+                .until(() -> !solo.host.health().live());
         goOn.countDown();
-        first.join();
-        second.join();
         closing.join();
-        assertThat(machine.isClosed()).as("closed").isEqualTo(made.get() == 1);
+        assertThat(slow.isClosed()).isTrue();
+        assertThat(machine.isClosed()).isTrue();
+        first.join();
     }
 
     private static Thread start(SoloHost solo, long group, StateMachineFactory factory) {
@@ -247,10 +245,6 @@ class StopTest {
         });
         thread.start();
         return thread;
-    }
-
-    private static void awaitBlocked(Thread thread) {
-        Awaitility.await().atMost(SoloHost.TIMEOUT).until(() -> thread.getState() == Thread.State.BLOCKED);
     }
 
     /** It had a commit index to tell; who tells it to a replica that is gone arms its timer again. */

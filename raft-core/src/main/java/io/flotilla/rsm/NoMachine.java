@@ -1,4 +1,4 @@
-package io.flotilla.replica;
+package io.flotilla.rsm;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;

@@ -1,0 +1,118 @@
+package io.flotilla.replica;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.request.MembershipRequest;
+import io.flotilla.request.ReconfigureRequest;
+import io.flotilla.request.Request;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The membership reads and changes that wait at one replica. Each first passes a {@link CommitBarrier}, so that it sees
+ * every earlier change. Changes are then submitted in the order of their calls. Owned by the step worker.
+ */
+final class PendingChanges {
+    private static final int MAX_CALLS = 1024;
+
+    /** {@code change} is null for a read. */
+    private record Call(
+            Request request,
+            CommitBarrier barrier,
+            @Nullable PendingChange change) {}
+
+    private final Replica replica;
+    private final PendingReads reads;
+    private final ReplicaServices services;
+    private final List<Call> calls = new ArrayList<>(0);
+
+    PendingChanges(Replica replica, PendingReads reads, ReplicaServices services) {
+        this.replica = replica;
+        this.reads = reads;
+        this.services = services;
+    }
+
+    boolean isEmpty() {
+        return calls.isEmpty();
+    }
+
+    /** Adds a {@link MembershipRequest} or a {@link ReconfigureRequest}. */
+    void add(Request request) {
+        if (calls.size() >= MAX_CALLS) {
+            services.fail(
+                    request,
+                    new FlotillaException.Busy(
+                            replica.key() + " already has " + MAX_CALLS + " pending membership calls; retry later"));
+            return;
+        }
+        PendingChange change =
+                request instanceof ReconfigureRequest edit ? new PendingChange(edit, replica, services) : null;
+        calls.add(new Call(request, new CommitBarrier(), change));
+    }
+
+    void onReadIndex(long readId, long index) {
+        for (int i = 0; i < calls.size(); i++) {
+            calls.get(i).barrier.onReadIndex(readId, index);
+        }
+    }
+
+    /** Advances all calls. {@code nowNs} is protocol time. */
+    void advance(long nowNs) {
+        boolean earlierChangeWaits = false;
+        for (Iterator<Call> all = calls.iterator(); all.hasNext(); ) {
+            Call call = all.next();
+            boolean current = call.barrier.poll(replica.raft(), reads, nowNs);
+            if (call.change != null) {
+                if (current && !earlierChangeWaits && call.change.advance(nowNs)) {
+                    all.remove();
+                } else {
+                    earlierChangeWaits |= !call.change.isAccepted();
+                }
+            } else if (current && call.request instanceof MembershipRequest read) {
+                MembershipEntry committed = replica.raft().committedMembership();
+                all.remove();
+                services.settle(() -> read.answer(committed));
+            }
+        }
+    }
+
+    void onRemoved() {
+        calls.removeIf(call -> call.change != null && call.change.onRemoved());
+    }
+
+    void checkDeadlines(long nowNs) {
+        for (Call call : take(each -> each.request.deadlineNs() - nowNs <= 0)) {
+            services.fail(
+                    call.request,
+                    call.change != null
+                            ? call.change.timeout()
+                            : new FlotillaException.DeadlineExceeded(
+                                    Outcome.NOT_APPLIED,
+                                    replica.key() + " no quorum confirmed the membership before the deadline"));
+        }
+    }
+
+    /** Removes and returns the requests that have had no effect yet. */
+    List<Request> takeUnstarted() {
+        return take(call -> call.change == null || !call.change.hasStarted()).stream()
+                .map(Call::request)
+                .toList();
+    }
+
+    void fail(FlotillaException cause) {
+        take(call -> true).forEach(call -> services.fail(call.request, cause));
+    }
+
+    private List<Call> take(Predicate<Call> which) {
+        if (calls.isEmpty()) {
+            return List.of();
+        }
+        List<Call> taken = calls.stream().filter(which).toList();
+        calls.removeIf(which);
+        return taken;
+    }
+}
