@@ -1,5 +1,6 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.wal.CommitFiles;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

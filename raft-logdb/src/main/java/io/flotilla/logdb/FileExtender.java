@@ -1,5 +1,6 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.store.OrderedStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileStore;
@@ -14,8 +15,6 @@ import java.nio.file.Path;
  * <p>Large transactions are better off making the file longer themselves: zeros for them would be written and then written over.
  */
 final class FileExtender implements AutoCloseable {
-    /** Zeros that are kept for transactions that make space; without zeros, space that is left to them on the disk. */
-    static final long RESERVE_BYTES = 2 << 20;
 
     /** Zeros written at a time: what one commit in many has to flush beside its own pages. */
     static final int STEP_BYTES = 1 << 20;
@@ -39,7 +38,7 @@ final class FileExtender implements AutoCloseable {
 
     /** True if the disk has room for {@code bytes} more and the reserve. */
     boolean diskHas(long bytes) throws IOException {
-        return disk.getUsableSpace() >= bytes + RESERVE_BYTES;
+        return disk.getUsableSpace() >= bytes + OrderedStore.RESERVE_BYTES;
     }
 
     /** Length of the file, as last seen. */

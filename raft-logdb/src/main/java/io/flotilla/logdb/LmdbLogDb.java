@@ -1,5 +1,11 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.journal.Compactor;
+import io.flotilla.logdb.journal.JournalLogDb;
+import io.flotilla.logdb.store.OrderedStore;
+import io.flotilla.logdb.wal.BackgroundThread;
+import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.wal.CommitFiles;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;

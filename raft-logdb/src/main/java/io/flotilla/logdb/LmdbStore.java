@@ -1,5 +1,7 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.store.OrderedStore;
+import io.flotilla.logdb.store.StoreHeader;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;
 import io.flotilla.spi.StoreFullException;
@@ -135,7 +137,7 @@ final class LmdbStore implements OrderedStore {
         try {
             Txn<DirectBuffer> txn = env.txnWrite();
             long free = roomy || makesSpace ? Long.MAX_VALUE : freeBytes(txn);
-            if (free < bytes + bytes / 4 + FileExtender.RESERVE_BYTES) {
+            if (free < bytes + bytes / 4 + OrderedStore.RESERVE_BYTES) {
                 txn.close();
                 throw new StoreFullException(
                         name + ": the disk is full: a batch of " + bytes + " bytes and the reserve need more than the "
@@ -151,7 +153,7 @@ final class LmdbStore implements OrderedStore {
     /** Zeros are written for it at once, or after some small transactions: between large ones they would be written for nothing. */
     @Override
     public boolean reserve(long bytes, boolean grows) throws LogDbException {
-        long needed = bytes + FileExtender.RESERVE_BYTES;
+        long needed = bytes + OrderedStore.RESERVE_BYTES;
         try {
             refreshUsed();
             return usedBytes + needed <= mapBytes
@@ -231,7 +233,7 @@ final class LmdbStore implements OrderedStore {
 
     /** Sees to it that the file or the disk has room behind the last page in use; false if there is too little of it. */
     private boolean makeHeadroom(long bytes) throws LogDbException {
-        long needed = bytes + FileExtender.RESERVE_BYTES;
+        long needed = bytes + OrderedStore.RESERVE_BYTES;
         smallInARow = bytes < FileExtender.LARGE_BYTES ? smallInARow + 1 : 0;
         try {
             if (extender.fileBytes() - usedBytes - usedSince < needed) {

@@ -1,5 +1,6 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.spi.LogDbException;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;

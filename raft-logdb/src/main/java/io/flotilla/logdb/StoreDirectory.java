@@ -1,5 +1,6 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.store.StoreHeader;
 import io.flotilla.spi.LockFile;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;

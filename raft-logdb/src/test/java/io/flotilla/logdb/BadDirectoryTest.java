@@ -6,6 +6,8 @@ import static io.flotilla.testkit.Logs.large;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.logdb.store.JournalLayout;
+import io.flotilla.logdb.store.StoreHeader;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;

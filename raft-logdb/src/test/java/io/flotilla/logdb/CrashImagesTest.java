@@ -3,6 +3,8 @@ package io.flotilla.logdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.logdb.CutDisk.Loss;
+import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.workload.BatchSeries;
 import io.flotilla.sim.run.Replay;
 import java.io.BufferedReader;
 import java.io.IOException;

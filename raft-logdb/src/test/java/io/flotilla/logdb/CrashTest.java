@@ -2,6 +2,7 @@ package io.flotilla.logdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.logdb.wal.CommitFileStore;
 import io.flotilla.sim.run.Replay;
 import java.io.BufferedReader;
 import java.nio.file.Files;

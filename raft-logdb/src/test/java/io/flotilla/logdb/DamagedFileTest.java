@@ -5,6 +5,9 @@ import static io.flotilla.testkit.Logs.batch;
 import static io.flotilla.testkit.Logs.large;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.logdb.journal.Compactor;
+import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.workload.StoreText;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;

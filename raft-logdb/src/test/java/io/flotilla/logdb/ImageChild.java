@@ -1,5 +1,7 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.workload.BatchSeries;
+import io.flotilla.logdb.workload.StoreText;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import java.nio.file.Path;

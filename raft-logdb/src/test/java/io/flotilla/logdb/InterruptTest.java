@@ -2,6 +2,8 @@ package io.flotilla.logdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.logdb.workload.BatchSeries;
+import io.flotilla.logdb.workload.StoreText;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RecoveredLog;

@@ -1,5 +1,8 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.journal.Compactor;
+import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.workload.RandomHistory;
 import io.flotilla.spi.LogDbException;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -6,6 +6,7 @@ import static io.flotilla.testkit.Logs.large;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;

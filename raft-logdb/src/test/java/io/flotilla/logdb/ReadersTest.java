@@ -7,6 +7,10 @@ import static io.flotilla.testkit.Logs.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.logdb.journal.Compactor;
+import io.flotilla.logdb.journal.JournalLogDb;
+import io.flotilla.logdb.store.InterruptedStore;
+import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;

@@ -2,6 +2,8 @@ package io.flotilla.logdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.logdb.journal.Compactor;
+import io.flotilla.logdb.wal.CommitFileStore;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;

@@ -1,5 +1,8 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.journal.Compactor;
+import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.workload.BatchSeries;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import java.io.IOException;

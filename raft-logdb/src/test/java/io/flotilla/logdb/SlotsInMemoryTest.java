@@ -3,6 +3,8 @@ package io.flotilla.logdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.logdb.workload.BatchSeries;
+import io.flotilla.logdb.workload.StoreText;
 import io.flotilla.spi.LogDb;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package io.flotilla.logdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.logdb.CutDisk.Loss;
+import io.flotilla.logdb.workload.BatchSeries;
 import io.flotilla.spi.LogDbException;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -47,6 +48,13 @@ class SignaturesTest {
         assertThat(read(file))
                 .as("signatures since the release; if the difference is meant, this writes it down:%n%s%n", COMMAND)
                 .isEqualTo(comparison.added());
+    }
+
+    @Test
+    void publicTypesExposeNoInternalPackage() throws IOException {
+        assertThat(Surface.LIBRARY.types())
+                .extracting(Class::getName)
+                .noneMatch(name -> name.matches("io\\.flotilla\\.(host|engine|logdb\\.(journal|wal|store))\\..*"));
     }
 
     private static SortedSet<String> released(Surface surface) throws IOException {

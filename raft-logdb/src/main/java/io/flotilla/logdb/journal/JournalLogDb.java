@@ -1,0 +1,116 @@
+package io.flotilla.logdb.journal;
+
+import io.flotilla.logdb.store.JournalLayout;
+import io.flotilla.logdb.store.OrderedStore;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.LogDbException.Reason;
+import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.StoreFullException;
+import io.flotilla.spi.StoreInfo;
+import io.flotilla.spi.StoredReplica;
+import io.flotilla.spi.WriteBatch;
+import java.util.List;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The log store over any ordered store: closes, and fences itself. After a save that failed for any reason but a full disk nothing is written or
+ * read any more: what the page cache shows after a failed flush is not what the disk has.
+ */
+public final class JournalLogDb implements LogDb {
+    private final OrderedStore store;
+    private final Journal journal;
+
+    /** Runs after closing; gives back what the directory holds. */
+    private final Runnable onClose;
+
+    /** Held by a save and by the closing: LMDB ends the process when its environment is closed beside a commit. */
+    private final Object writing = new Object();
+
+    /** Why every call is refused; null while the store is usable. */
+    private volatile @Nullable LogDbException refusal;
+
+    /** Opens the journal in {@code store}, which belongs to it from now on. */
+    public JournalLogDb(OrderedStore store, Compactor.Effort effort, Runnable onClose) throws LogDbException {
+        this.store = store;
+        this.onClose = onClose;
+        journal = new Journal(store, effort);
+    }
+
+    @Override
+    public String layout() {
+        return "flotilla-journal-" + JournalLayout.VERSION;
+    }
+
+    @Override
+    public List<RecoveredLog> recovered() {
+        return journal.recovered();
+    }
+
+    @Override
+    public SortedMap<String, byte[]> records() {
+        return journal.records();
+    }
+
+    @Override
+    public void save(WriteBatch batch) throws LogDbException {
+        synchronized (writing) {
+            commit(batch);
+        }
+    }
+
+    private void commit(WriteBatch batch) throws LogDbException {
+        checkUsable();
+        try {
+            journal.save(batch);
+        } catch (StoreFullException e) {
+            throw e;
+        } catch (LogDbException e) {
+            LogDbException fenced = new LogDbException(Reason.FENCED, "the store is fenced: " + e.getMessage(), e);
+            refusal = fenced;
+            throw fenced;
+        }
+    }
+
+    @Override
+    public List<EntryBlock> read(ReplicaKey key, long low, long high, int maxBytes) throws LogDbException {
+        checkUsable();
+        return journal.read(key, low, high, maxBytes);
+    }
+
+    @Override
+    public StoredReplica recover(ReplicaKey key, List<String> recordKeys) throws LogDbException {
+        checkUsable();
+        return journal.recover(key, recordKeys);
+    }
+
+    @Override
+    public StoreInfo info() {
+        boolean closed = refusal != null && refusal.reason() == Reason.CLOSED;
+        long commits = journal.commits();
+        return new StoreInfo(commits, store.flushes(commits), closed ? 0 : store.fileBytes(), journal.liveBytes());
+    }
+
+    @Override
+    public void close() {
+        synchronized (writing) {
+            LogDbException before = refusal;
+            if (before != null && before.reason() == Reason.CLOSED) {
+                return;
+            }
+            refusal = new LogDbException(Reason.CLOSED, store.name() + " is closed");
+            store.close();
+        }
+        onClose.run();
+    }
+
+    private void checkUsable() throws LogDbException {
+        LogDbException why = refusal;
+        if (why != null) {
+            throw new LogDbException(why.reason(), String.valueOf(why.getMessage()), why);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package io.flotilla.logdb.journal;
+
+import static io.flotilla.logdb.store.JournalLayout.LE;
+
+import io.flotilla.logdb.store.JournalLayout;
+import io.flotilla.logdb.store.OrderedStore;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.WriteBatch;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
+
+/** The small records of a store: bytes under a name, each a value of its own. */
+final class SmallRecords {
+    private SmallRecords() {}
+
+    /** Refuses keys that are too long. */
+    static void check(MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes) {
+        for (int i = 0; i < writes.size(); i++) {
+            JournalLayout.smallKey(key, writes.get(i).key());
+        }
+    }
+
+    /** Writes and deletes, in order. */
+    static void write(
+            OrderedStore.Write txn, MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes, StoreSum sum)
+            throws LogDbException {
+        for (int i = 0; i < writes.size(); i++) {
+            WriteBatch.RecordWrite write = writes.get(i);
+            int keyLength = JournalLayout.smallKey(key, write.key());
+            byte[] content = write.value();
+            sum.removeValue(txn, key, keyLength, 0);
+            if (content == null) {
+                txn.delete(key, keyLength);
+            } else {
+                byte[] name = write.key().getBytes(StandardCharsets.UTF_8);
+                MutableDirectBuffer value = txn.put(key, keyLength, JournalLayout.SMALL_CONTENT + content.length);
+                int crc = crc(name, content);
+                value.putInt(0, crc, LE);
+                sum.add(JournalLayout.SMALL_KEY, crc);
+                value.putBytes(JournalLayout.SMALL_CONTENT, content);
+            }
+        }
+    }
+
+    /** Those of {@code names} that are there, by name. */
+    static SortedMap<String, byte[]> read(
+            OrderedStore.Read txn, MutableDirectBuffer key, List<String> names, String storeName)
+            throws LogDbException {
+        TreeMap<String, byte[]> found = new TreeMap<>();
+        for (String name : names) {
+            DirectBuffer value = txn.get(key, JournalLayout.smallKey(key, name));
+            if (value != null) {
+                found.put(name, content(name.getBytes(StandardCharsets.UTF_8), value, storeName));
+            }
+        }
+        return found;
+    }
+
+    /** The bytes that a value holds. @throws LogDbException if they are not those that were stored under this name */
+    static byte[] content(byte[] name, DirectBuffer value, String storeName) throws LogDbException {
+        String what = "record " + new String(name, StandardCharsets.UTF_8);
+        if (value.capacity() < JournalLayout.SMALL_CONTENT) {
+            throw Recovery.corrupt(storeName, what, "at least 4 bytes", value.capacity());
+        }
+        byte[] content = new byte[value.capacity() - JournalLayout.SMALL_CONTENT];
+        value.getBytes(JournalLayout.SMALL_CONTENT, content);
+        int computed = crc(name, content);
+        int stored = value.getInt(0, LE);
+        if (stored != computed) {
+            throw Recovery.corrupt(
+                    storeName, what, "checksum " + Integer.toHexString(computed), Integer.toHexString(stored));
+        }
+        return content;
+    }
+
+    static int crc(byte[] name, byte[] content) {
+        CRC32C crc = new CRC32C();
+        crc.update(name, 0, name.length);
+        crc.update(content, 0, content.length);
+        return (int) crc.getValue();
+    }
+}

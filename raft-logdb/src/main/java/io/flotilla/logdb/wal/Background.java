@@ -1,0 +1,14 @@
+package io.flotilla.logdb.wal;
+
+/** Runs one task at a time beside the writer's thread: a thread in production, a simulator when it likes. Used by the writer's thread. */
+interface Background extends AutoCloseable {
+    /** Begins a task, once the one before has ended. */
+    void start(Runnable task);
+
+    /** Returns when no task is under way; what they did is seen from then on. */
+    void await();
+
+    /** Ends: waits for the task that is under way. */
+    @Override
+    void close();
+}

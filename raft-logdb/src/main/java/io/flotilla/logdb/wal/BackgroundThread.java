@@ -1,0 +1,61 @@
+package io.flotilla.logdb.wal;
+
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Runs tasks on a thread of its own, which is there only while there is something to do. */
+public final class BackgroundThread implements Background {
+    private static final long IDLE_SECONDS = 10;
+
+    private final ThreadPoolExecutor thread;
+    private @Nullable Future<?> last;
+
+    /** @param name of the thread */
+    public BackgroundThread(String name) {
+        thread = new ThreadPoolExecutor(1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+            Thread made = new Thread(task, name);
+            made.setDaemon(true);
+            return made;
+        });
+        thread.allowCoreThreadTimeOut(true);
+    }
+
+    @Override
+    public void start(Runnable task) {
+        last = thread.submit(task);
+    }
+
+    @Override
+    public void await() {
+        Future<?> task = last;
+        boolean interrupted = false;
+        while (task != null) {
+            try {
+                task.get();
+                task = null;
+            } catch (InterruptedException e) {
+                interrupted =
+                        true; // LMDB breaks when it is closed or written beside the task: nobody goes on before it ends
+            } catch (ExecutionException e) {
+                throw new IllegalStateException("a task in the background failed: " + e.getCause(), e);
+            }
+        }
+        last = null;
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            await();
+        } finally {
+            thread.shutdown();
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.flotilla.logdb.wal;
+
+import io.flotilla.logdb.store.JournalLayout;
+import io.flotilla.logdb.store.OrderedStore;
+import io.flotilla.logdb.store.StoreHeader;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.LogDbException.Reason;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.TreeMap;
+import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings what is in a store's commit files alone into the store behind them, in one durable transaction. Until then nothing in the files is believed: after a
+ * failed flush the page cache can show what the disk does not have.
+ *
+ * <p>Each commit was flushed before the next was written. So the last one may be there in part, which nobody was told of; a whole one behind one that is missing
+ * says that the missing one was whole.
+ */
+final class CommitRecovery {
+    /** A whole record, and the content of its file. */
+    private record Found(CommitRecord record, int file, ByteBuffer content) {}
+
+    private final OrderedStore behind;
+    private final CommitFiles files;
+    private final MutableDirectBuffer scratch;
+
+    /** By number: those that the store behind does not have. */
+    private final TreeMap<Long, Found> found = new TreeMap<>();
+
+    /** @param scratch for keys, in memory that the store can take them from */
+    CommitRecovery(OrderedStore behind, CommitFiles files, MutableDirectBuffer scratch) {
+        this.behind = behind;
+        this.files = files;
+        this.scratch = scratch;
+    }
+
+    /** Takes everything in; returns the id of the store's commit files, 0 if it has none. */
+    long run() throws LogDbException {
+        StoreHeader header = header();
+        if (header == null || header.fileId() == 0) {
+            return 0;
+        }
+        ByteBuffer first = read(0);
+        ByteBuffer second = read(1);
+        if (first.capacity() != second.capacity()) {
+            throw corrupt(1, first.capacity() + " bytes, as the other file has", second.capacity());
+        }
+        collect(0, first, header);
+        collect(1, second, header);
+        if (!found.isEmpty()) {
+            Changes changes = merge(header.commit() + 1);
+            try (OrderedStore.Write txn = behind.beginWrite(changes.cost(), true)) {
+                changes.applyTo(txn, scratch);
+                txn.commit();
+            }
+        }
+        return header.fileId();
+    }
+
+    private @Nullable StoreHeader header() throws LogDbException {
+        scratch.putByte(0, JournalLayout.HEADER_KEY);
+        try (OrderedStore.Read txn = behind.beginRead()) {
+            DirectBuffer value = txn.get(scratch, JournalLayout.HEADER_KEY_LENGTH);
+            return value == null ? null : StoreHeader.check(value, behind.name());
+        }
+    }
+
+    private ByteBuffer read(int file) throws LogDbException {
+        try {
+            return files.read(file);
+        } catch (IOException e) {
+            throw new LogDbException(
+                    Reason.UNUSABLE,
+                    files.name(file) + ": cannot be read, and the newest commits may be there alone: " + e
+                            + ". Put the file back; without it this host's replicas have to be rebuilt from their"
+                            + " groups",
+                    e);
+        }
+    }
+
+    private void collect(int file, ByteBuffer content, StoreHeader header) {
+        for (int at = 0; at < content.capacity(); ) {
+            CommitRecord record = CommitRecord.at(content, at, header.fileId());
+            if (record != null && record.number() > header.commit()) {
+                found.put(record.number(), new Found(record, file, content));
+            }
+            at = record == null ? at + CommitRecord.PAGE_BYTES : record.end();
+        }
+    }
+
+    /** All that was found, in order, from number {@code next} on. */
+    private Changes merge(long next) throws LogDbException {
+        Changes changes = new Changes();
+        long expected = next;
+        for (Map.Entry<Long, Found> entry : found.entrySet()) {
+            Found each = entry.getValue();
+            if (entry.getKey() != expected) {
+                throw corrupt(
+                        each.file,
+                        "commit " + expected + " before commit " + entry.getKey() + " at byte "
+                                + each.record.position(),
+                        "nothing whole");
+            }
+            if (!each.record.addTo(changes, each.content)) {
+                throw corrupt(each.file, "changes in commit " + expected, "something else");
+            }
+            expected++;
+        }
+        return changes;
+    }
+
+    private LogDbException corrupt(int file, String expected, Object found) {
+        return new LogDbException(
+                Reason.CORRUPT,
+                files.name(file) + ": is corrupt: expected " + expected + ", found " + found
+                        + ". Nothing was changed; rebuild this host's replicas from their groups");
+    }
+}

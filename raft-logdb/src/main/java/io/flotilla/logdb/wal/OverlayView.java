@@ -1,0 +1,42 @@
+package io.flotilla.logdb.wal;
+
+import io.flotilla.logdb.store.JournalLayout;
+import io.flotilla.logdb.store.OrderedStore;
+import io.flotilla.spi.LogDbException;
+import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A view of what waits in commit files, and of all that the store behind has. Chunks that were deleted since it began are still there; of all else it has what was
+ * written last.
+ */
+record OverlayView(PendingChanges waiting, OrderedStore.Read behind) implements OrderedStore.Read {
+    @Override
+    public @Nullable DirectBuffer get(DirectBuffer key, int keyLength) throws LogDbException {
+        byte[] bytes = Changes.copy(key, keyLength);
+        if (bytes[0] != JournalLayout.CHUNK_KEY) {
+            Changes last = waiting.lastToTouch(bytes);
+            return last == null ? behind.get(key, keyLength) : last.get(bytes);
+        }
+        DirectBuffer value = waiting.newer().seen(bytes);
+        Changes older = waiting.older();
+        if (value == null && older != null) {
+            value = older.seen(bytes);
+        }
+        return value == null ? behind.get(key, keyLength) : value;
+    }
+
+    @Override
+    public void scan(DirectBuffer from, int keyLength, OrderedStore.Visitor visitor) {
+        throw scansNothing();
+    }
+
+    @Override
+    public void close() {
+        behind.close();
+    }
+
+    static UnsupportedOperationException scansNothing() {
+        return new UnsupportedOperationException("the journal scans when it opens, and nothing waits then");
+    }
+}
