@@ -14,6 +14,7 @@
     <module>statemachine</module>
     <module>raft-core</module>
     <module>raft-core/bom</module>
+    <module>raft-core/testkit</module>
     <module>raft-logdb</module>
     <module>raft-transport</module>
     <module>raft-transport/shaded</module>
@@ -243,9 +244,9 @@
           <legacyMode>true</legacyMode>
           <doctitle>Flotilla</doctitle>
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
-          <!-- What a program sees: the rest is the engine's own. -->
-          <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
-          <skippedModules>flotilla-bom,flotilla-raft-transport-shaded,flotilla-examples,hello,kv,ondisk,benchmark,chaos,compatibility</skippedModules>
+          <!-- Internal packages. -->
+          <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
+          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,kv,ondisk,benchmark,chaos,compatibility</skippedModules>
         </configuration>
         <executions><execution><id>javadoc</id><phase>verify</phase><goals><goal>jar</goal></goals></execution></executions>
       </plugin>
@@ -268,6 +269,97 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- For examples/common.sh only: compiles what an example needs to run, with no checks and no tests. -->
+      <id>launch</id>
+      <activation><property><name>flotilla.launch</name></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <fork>false</fork>
+              <compilerArgs combine.self="override"><arg>-parameters</arg></compilerArgs>
+              <annotationProcessorPaths combine.self="override"/>
+            </configuration>
+            <executions>
+              <execution><id>default-testCompile</id><phase>none</phase></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution><id>environment</id><phase>none</phase></execution>
+              <execution><id>leaf</id><phase>none</phase></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution><id>default-testResources</id><phase>none</phase></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution><id>default-test</id><phase>none</phase></execution>
+              <execution><id>stored-fuzz-inputs</id><phase>none</phase></execution>
+              <execution><id>schedules</id><phase>none</phase></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <executions>
+              <execution><id>sources</id><phase>none</phase></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution><id>format</id><phase>none</phase></execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- A normal build discards the classes of a launch build, so that Error Prone sees every source file. -->
+      <id>after-launch</id>
+      <activation>
+        <property><name>!flotilla.launch</name></property>
+        <file><exists>${basedir}/target/.unchecked</exists></file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals><goal>clean</goal></goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>classes/**</include>
+                        <include>test-classes/**</include>
+                        <include>generated-sources/**</include>
+                        <include>maven-status/**</include>
+                        <include>.built</include>
+                        <include>.unchecked</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Warnings of later compilers about what Thrift generates; JDK 17 refuses their names. -->
     <profile>
       <id>jdk-21</id>

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# benchmark.sh write|read|idle [--name=value ...]: three hosts in one JVM, one workload, one JSON line on standard output.
-# benchmark.sh build: only builds.
-# benchmark.sh save [--name=value ...]: what a commit of the log store costs, beside a plain LMDB layout; a JSON line a case.
-# benchmark.sh snapshots [--name=value ...]: what snapshots cost those who write meanwhile; a JSON line.
-# benchmark.sh jmh [JMH options]: the small benchmarks of the protocol step, of the save path and of serialization, with allocation per operation.
+# benchmark.sh write|read|idle [--name=value ...]: runs one workload on three hosts in one JVM; prints one JSON line.
+# benchmark.sh build: builds without running.
+# benchmark.sh save [--name=value ...]: compares log store commits with a plain LMDB layout; one JSON line per case.
+# benchmark.sh snapshots [--name=value ...]: measures how snapshots affect concurrent writes; one JSON line.
+# benchmark.sh jmh [JMH options]: microbenchmarks of the protocol, the save path and serialization, with allocation rates.
 #
-# JAVA_HOME picks the JDK, HEAP the size of the heap (touched beforehand when given; 4g otherwise), JOPTS adds JVM options,
-# LOG=info shows the hosts' log on standard error.
+# JAVA_HOME selects the JDK. HEAP sets and pre-touches the heap (default 4g, not pre-touched). JOPTS adds JVM options.
+# LOG=info prints the hosts' logs to standard error.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# chaos.sh [--seconds=N] [--seed=N] [--nodes=3|5] [--history=FILE]: nodes of the key-value store as processes, a proxy on each link between them,
-# clients that write a history, and faults drawn from the seed; then whether the history is linearizable.
-# The last line is one JSON object: "good", and if not, what is "wrong" and where the nodes' data, their logs and the history are "kept".
-# chaos.sh build: only builds. chaos.sh check-history FILE: what examples/check-history does.
-# Builds what is missing; needs JDK 17 and Maven.
+# chaos.sh [--seconds=N] [--seed=N] [--nodes=3|5] [--history=FILE]: runs key-value nodes as processes with a proxy on each
+# link, injects seeded faults, and checks that the clients' history is linearizable.
+# The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
+# nodes' data, their logs and the history.
+# chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.
+# Builds on first use; needs JDK 17 and Maven.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 

@@ -1,11 +1,25 @@
-# What the scripts beside this one share; they read it in. Needs JDK 17 and Maven; JAVA_HOME picks the JDK.
+# Sourced by the launch scripts. Needs JDK 17 and Maven; JAVA_HOME selects the JDK.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
-# What every JVM that runs Flotilla needs; kept once, in the root pom.
+# The JVM flags that Flotilla needs are defined once, in the root pom.
 read -r -a flags < <(sed -n 's:.*<flotilla.jvm.flags>\(.*\)</flotilla.jvm.flags>.*:\1:p' "$root/pom.xml")
 
-# use_example NAME WORDS [OTHER ...]: builds examples/NAME unless nothing that it is made of (the engine, itself, OTHER examples, the history
-# checker in raft-core's tests) has changed since. Sets module to its directory and classpath to what runs it.
+# Reduces Maven's output to errors, one line per module and a download count.
+show_progress() {
+  local line downloads=0 building='^\[INFO\] Building (.*) [^ ]+ +(\[[0-9]+/[0-9]+\])$'
+  while IFS= read -r line; do
+    if [[ $line =~ $building ]]; then
+      echo "  ${BASH_REMATCH[2]} ${BASH_REMATCH[1]}"
+    elif [[ $line = '[INFO] Downloaded '* ]]; then
+      ((++downloads % 50)) || echo "        downloaded $downloads files"
+    elif [[ $line = '[ERROR]'* ]]; then
+      echo "$line"
+    fi
+  done
+}
+
+# use_example NAME DESCRIPTION [OTHER ...]: builds examples/NAME if it, the library, the history checker or the OTHER
+# examples it depends on have changed. Sets $module and $classpath.
 use_example() {
   local name=$1 words=$2
   shift 2
@@ -16,10 +30,21 @@ use_example() {
       \( -path '*/src/main/*' -o -path '*/io/flotilla/history/*.java' -o -name pom.xml \) -newer "$stamp" -print -quit)" ]; then
     return 0
   fi
-  echo "building $words" >&2
+  echo "building $words (without tests and checks; mvn -B verify runs them)" >&2
   rm -rf "$module/target/lib" # jars of a version that is no longer used would be on the class path too
   mkdir -p "$module/target"
   touch "$stamp.new" # what changes during the build is built next time
-  (cd "$root" && mvn -B -q package -DskipTests -pl "examples/$name" -am) >&2
+  local each log=$module/target/build.log started=$SECONDS
+  # The marker makes the next normal build recompile the module with all checks (profile after-launch).
+  for each in statemachine raft-core raft-logdb raft-transport "examples/$name" "${@/#/examples/}"; do
+    mkdir -p "$root/$each/target"
+    touch "$root/$each/target/.unchecked"
+  done
+  rm -f "$stamp"
+  if ! (cd "$root" && mvn -B package "-Dflotilla.launch=$name" -pl "examples/$name" -am) | tee "$log" | show_progress >&2; then
+    echo "the build failed; it needs JDK 17 or later and Maven 3.8.7 or later. Full output: $log" >&2
+    exit 1
+  fi
+  echo "built in $((SECONDS - started)) s" >&2
   mv "$stamp.new" "$stamp"
 }

@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # compare.sh --peers=DIR [--rows=a,b] [--runs=3] [--systems=flotilla,jraft,pebble,tan,etcd] [--results=DIR]
-#   Runs Flotilla and other Raft libraries alternately on this machine, one process at a time, and writes a JSON line per run into
-#   examples/benchmark/results/ROW.jsonl; then writes the table of examples/benchmark/SPEED.md (prints it, with results elsewhere). Rows and bars are in rows.txt there; all by default.
+#   Runs Flotilla and other Raft systems in turn and writes one JSON line per run to examples/benchmark/results/ROW.jsonl.
+#   Then updates the table in examples/benchmark/SPEED.md, or prints it if --results is given.
+#   examples/benchmark/rows.txt defines the rows and their targets; all rows run by default.
 # compare.sh --table
-#   Only writes the table again from what is there.
+#   Regenerates the table from existing results.
 #
-# DIR is a writable copy of the peers' programs (run.sh, dragonboat.sh and kvload.sh) on the disk to be measured. A peer that cannot be built is left out, and
-# the end says so. WARMUP and SECONDS_MEASURED (20 and 10) set the length of every run, HEAP (4g) our heap, PEER_HEAP (6g) that of the Java peer.
+# --peers is a writable copy of the other systems' drivers (run.sh, dragonboat.sh, kvload.sh) on the disk under test.
+# Systems that cannot be built are skipped and listed at the end. WARMUP (20) and SECONDS_MEASURED (10) set the length of
+# a run in seconds. HEAP (4g) is Flotilla's heap size, PEER_HEAP (6g) that of SOFAJRaft.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 . "$here/common.sh"
@@ -24,7 +26,7 @@ seconds=${SECONDS_MEASURED:-10}
 skipped=()
 
 usage() {
-  sed -n '2,9s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
@@ -64,7 +66,7 @@ unfit() {
     flotilla) ;;
     jraft)
       [ -x "$peers/run.sh" ] || { echo "no run.sh in the peers' directory"; return; }
-      [ "$workload" != idle ] || echo "starts no 1,000 groups on such a machine" ;;
+      [ "$workload" != idle ] || echo "cannot start 1,000 groups on a machine of this size" ;;
     pebble | tan)
       [ -x "$peers/dragonboat.sh" ] || { echo "no dragonboat.sh in the peers' directory"; return; }
       command -v go >/dev/null || [ -x "${DRAGONBOAT_BIN:-}" ] || { echo "needs Go"; return; }
@@ -177,13 +179,13 @@ measure() {
 compare_row() {
   local row=$1 system run reason
   local -a fit=()
-  [ -n "$(cell "$row" 2)" ] || { say "no row \"$row\" in $rows_file; there are:" $(all_rows); exit 2; }
+  [ -n "$(cell "$row" 2)" ] || { say "no row \"$row\" in $rows_file; available rows:" $(all_rows); exit 2; }
   for system in ${systems//,/ }; do
     reason=$(unfit "$system" "$(cell "$row" 2)")
     case $reason in
       '') fit+=("$system") ;;
       "$other_kind") ;;
-      *) skipped+=("$row: $system left out: $reason") ;;
+      *) skipped+=("$row: $system skipped: $reason") ;;
     esac
   done
   : > "$results/$row.jsonl.new"
@@ -211,7 +213,7 @@ if ! $table_only; then
   if [ -n "$peers" ]; then
     peers=$(cd "$peers" && pwd)
   elif [ "$systems" != flotilla ]; then
-    say "say where the peers are: --peers=DIR, or --systems=flotilla to run without them"
+    say "the other systems' drivers are missing: pass --peers=DIR, or --systems=flotilla to run without them"
     exit 2
   fi
   [ "$rows" != all ] || rows=$(all_rows | paste -sd,)

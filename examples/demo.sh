@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# demo.sh [--records N] [--groups N] [--input FILE] [--clients N] [--keep] [--help]: three nodes as processes, a load over HTTP, a SIGKILL in the
-# middle of it, a restart, and every acknowledged key read on every node. Builds what is missing; needs JDK 17 and Maven.
+# demo.sh [--records N] [--groups N] [--input FILE] [--clients N] [--keep] [--help]: writes to three node processes over
+# HTTP, kills one with SIGKILL, restarts it, and reads every acknowledged key from every node.
+# Builds on first use; needs JDK 17 and Maven.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# grow.sh [--help]: three nodes as processes under load; a fourth joins, a leader is removed and stopped, a third loses its disk and joins again; then
-# every acknowledged key is read on each member. The last line is JSON. Builds what is missing; needs JDK 17 and Maven.
+# grow.sh [--help]: changes the membership of a three-node cluster under load. A fourth node joins, a leader is removed
+# and stopped, and another node loses its disk and rejoins. Then every acknowledged key is read from every member.
+# The last line is JSON. Builds on first use; needs JDK 17 and Maven.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 if [ $# -gt 0 ]; then
-  sed -n '2,3s/^# //p' "${BASH_SOURCE[0]}"
+  sed -n '2,4s/^# //p' "${BASH_SOURCE[0]}"
   [ "$*" = --help ]
   exit
 fi

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# ondisk.sh: three nodes of the attribute store as processes, and a request for each of its routes. Nothing is left running.
-# ondisk.sh -node N -port N ...: one node, until it is told to stop; -help lists the flags. Without -dir its data is in examples/target.
+# ondisk.sh: starts three attribute store nodes, sends a request to each route, and stops the nodes.
+# ondisk.sh -node N -port N ...: runs one node until stopped; -help lists the flags. -dir defaults to a directory in
+# examples/target.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/servers.sh"
 

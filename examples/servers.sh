@@ -1,7 +1,7 @@
-# What ondisk.sh, simpleondisk.sh and tcp.sh share; they read it in. Needs JDK 17 and Maven; JAVA_HOME picks the JDK.
+# Sourced by ondisk.sh, simpleondisk.sh and tcp.sh. Needs JDK 17 and Maven; JAVA_HOME selects the JDK.
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 export LC_ALL=C.UTF-8
-use_example ondisk "the programs on disk"
+use_example ondisk "the on-disk examples"
 program=("$java" "${flags[@]}" -Xmx512m -XX:+UseSerialGC -cp "$classpath")
 package=io.flotilla.example.ondisk
 servers=()

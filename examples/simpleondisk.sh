@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# simpleondisk.sh: three nodes of the counters as processes, and their test client twice. Nothing is left running.
-# simpleondisk.sh -node N -port N ...: one node, until it is told to stop; -help lists the flags. Without -dir its data is in examples/target.
-# simpleondisk.sh client HOST:PORT ...: the test client alone; the addresses are the nodes' HTTP ports.
+# simpleondisk.sh: starts three counter nodes, runs the test client twice, and stops the nodes.
+# simpleondisk.sh -node N -port N ...: runs one node until stopped; -help lists the flags. -dir defaults to a directory in
+# examples/target.
+# simpleondisk.sh client HOST:PORT ...: runs only the test client, against the nodes' HTTP ports.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/servers.sh"
 

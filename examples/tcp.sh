@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# tcp.sh: the TCP benchmark as a whole: a plain server and three Raft servers as processes, both clients, the time of a flush on this disk, and a
-# Markdown table of all beside mraft's published figures. Nothing is left running.
-# tcp.sh plain-server|raft-server|plain-client|raft-client ...: one of its programs; -help lists the arguments. Without a directory
-# the data of a Raft server is in examples/target.
+# tcp.sh: runs the whole TCP benchmark (a plain server, three Raft servers, both clients, this disk's fsync latency),
+# prints a Markdown table that compares the results with mraft's published figures, and stops the servers.
+# tcp.sh plain-server|raft-server|plain-client|raft-client ...: runs one program; -help lists its arguments.
+# By default a Raft server keeps its data in examples/target.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/servers.sh"
 

@@ -31,7 +31,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>This module must not see Netty, LMDB or Thrift (raft-core/DESIGN.md).</message>
+                  <message>This module must not depend on Netty, LMDB or Thrift.</message>
                   <excludes>
                     <exclude>io.netty:*</exclude>
                     <exclude>org.lmdbjava:*</exclude>
@@ -51,6 +51,29 @@
     </plugins>
   </build>
   <profiles>
+    <profile>
+      <!-- The chaos example runs the history checker, which is among the test sources. -->
+      <id>launch-chaos</id>
+      <activation><property><name>flotilla.launch</name><value>chaos</value></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>history-checker</id>
+                <phase>test-compile</phase>
+                <goals><goal>testCompile</goal></goals>
+                <configuration>
+                  <testIncludes><include>io/flotilla/history/**/*.java</include><include>io/flotilla/testkit/SeededRandom.java</include></testIncludes>
+                  <testExcludes><exclude>**/*Test.java</exclude><exclude>**/*Properties.java</exclude></testExcludes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- mvn -B verify -Ppit -pl raft-core -am: how much of the protocol's code its directed tests hold in place; report in target/pit-reports. -->
     <profile>
       <id>pit</id>

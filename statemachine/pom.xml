@@ -24,7 +24,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>This module must not see Netty, LMDB or Thrift (raft-core/DESIGN.md).</message>
+                  <message>This module must not depend on Netty, LMDB or Thrift.</message>
                   <excludes>
                     <exclude>io.netty:*</exclude>
                     <exclude>org.lmdbjava:*</exclude>

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.1.0-SNAPSHOT</version></parent>
   <artifactId>flotilla-compatibility</artifactId>
-  <name>Flotilla: what releases promised</name>
+  <name>Flotilla: compatibility tests</name>
 
   <!-- Tests only: signatures, settings and data of releases, against the code of today. -->
   <dependencies>

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.1.0-SNAPSHOT</version></parent>
   <artifactId>flotilla-example-ondisk</artifactId>
-  <name>Flotilla example: programs on state machines that live on disk</name>
+  <name>Flotilla example: on-disk state machines</name>
 
   <dependencies>
     <dependency><groupId>org.lmdbjava</groupId><artifactId>lmdbjava</artifactId></dependency>
