@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,11 +23,14 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
     /** Held by everything that changes or captures the state. */
     private final ReentrantLock exclusive = new ReentrantLock();
 
-    private final CallGate gate;
+    /** Its read side is held while saving, which runs beside updates; closing waits for it. */
+    private final ReentrantReadWriteLock saving = new ReentrantReadWriteLock();
+
+    /** Stays true once it is. */
+    private volatile boolean closed;
 
     public ManagedConcurrent(ConcurrentStateMachine<C> machine) {
         this.machine = machine;
-        this.gate = new CallGate(machine);
     }
 
     @Override
@@ -41,24 +45,19 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
 
     @Override
     public void update(CommandBatch batch) throws Exception {
-        gate.enter();
         exclusive.lock();
         try {
+            requireOpen();
             machine.update(batch);
         } finally {
             exclusive.unlock();
-            gate.exit();
         }
     }
 
     @Override
     public @Nullable Object lookup(Object query) throws Exception {
-        gate.enter();
-        try {
-            return machine.lookup(query);
-        } finally {
-            gate.exit();
-        }
+        requireOpen();
+        return machine.lookup(query);
     }
 
     @Override
@@ -68,13 +67,12 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
 
     @Override
     public Object prepareSnapshot() throws Exception {
-        gate.enter();
         exclusive.lock();
         try {
+            requireOpen();
             return machine.prepareSnapshot();
         } finally {
             exclusive.unlock();
-            gate.exit();
         }
     }
 
@@ -82,28 +80,51 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
     @SuppressWarnings("unchecked") // the engine hands back what prepareSnapshot returned
     public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files, StopSignal stop)
             throws Exception {
-        gate.enter();
+        saving.readLock().lock();
         try {
+            requireOpen();
             machine.saveSnapshot((C) Objects.requireNonNull(context, "context"), out, files, stop);
         } finally {
-            gate.exit();
+            saving.readLock().unlock();
         }
     }
 
     @Override
     public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception {
-        gate.enter();
         exclusive.lock();
         try {
+            requireOpen();
             machine.recoverFromSnapshot(in, files, stop);
         } finally {
             exclusive.unlock();
-            gate.exit();
         }
     }
 
     @Override
     public void close() throws Exception {
-        gate.close();
+        saving.writeLock().lock();
+        try {
+            exclusive.lock();
+            try {
+                closeOnce();
+            } finally {
+                exclusive.unlock();
+            }
+        } finally {
+            saving.writeLock().unlock();
+        }
+    }
+
+    private void closeOnce() throws Exception {
+        if (!closed) {
+            closed = true;
+            machine.close();
+        }
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new IllegalStateException("the state machine is closed");
+        }
     }
 }

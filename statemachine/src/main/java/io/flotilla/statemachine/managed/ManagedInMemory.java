@@ -18,11 +18,11 @@ public final class ManagedInMemory implements ManagedStateMachine {
     /** Shared by lookups and saving, exclusive for whatever changes the state. */
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
-    private final CallGate gate;
+    /** Guarded by {@link #lock}; stays true once it is. */
+    private boolean closed;
 
     public ManagedInMemory(StateMachine machine) {
         this.machine = machine;
-        this.gate = new CallGate(machine);
     }
 
     @Override
@@ -37,27 +37,25 @@ public final class ManagedInMemory implements ManagedStateMachine {
 
     @Override
     public void update(CommandBatch batch) throws Exception {
-        gate.enter();
         lock.writeLock().lock();
         try {
+            requireOpen();
             while (batch.next()) {
                 batch.result(machine.update(batch.command()));
             }
         } finally {
             lock.writeLock().unlock();
-            gate.exit();
         }
     }
 
     @Override
     public @Nullable Object lookup(Object query) throws Exception {
-        gate.enter();
         lock.readLock().lock();
         try {
+            requireOpen();
             return machine.lookup(query);
         } finally {
             lock.readLock().unlock();
-            gate.exit();
         }
     }
 
@@ -74,30 +72,42 @@ public final class ManagedInMemory implements ManagedStateMachine {
     @Override
     public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files, StopSignal stop)
             throws Exception {
-        gate.enter();
         lock.readLock().lock();
         try {
+            requireOpen();
             machine.saveSnapshot(out, files, stop);
         } finally {
             lock.readLock().unlock();
-            gate.exit();
         }
     }
 
     @Override
     public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception {
-        gate.enter();
         lock.writeLock().lock();
         try {
+            requireOpen();
             machine.recoverFromSnapshot(in, files, stop);
         } finally {
             lock.writeLock().unlock();
-            gate.exit();
         }
     }
 
     @Override
     public void close() throws Exception {
-        gate.close();
+        lock.writeLock().lock();
+        try {
+            if (!closed) {
+                closed = true;
+                machine.close();
+            }
+        } finally {
+            lock.writeLock().unlock();
+        }
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new IllegalStateException("the state machine is closed");
+        }
     }
 }

@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,11 +23,14 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     /** Held by everything that changes or captures the state. */
     private final ReentrantLock exclusive = new ReentrantLock();
 
-    private final CallGate gate;
+    /** Its read side is held while saving, which runs beside updates; closing waits for it. */
+    private final ReentrantReadWriteLock saving = new ReentrantReadWriteLock();
+
+    /** Stays true once it is. */
+    private volatile boolean closed;
 
     public ManagedOnDisk(OnDiskStateMachine<C> machine) {
         this.machine = machine;
-        this.gate = new CallGate(machine);
     }
 
     @Override
@@ -36,83 +40,61 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
 
     @Override
     public long open(StopSignal stop) throws Exception {
-        gate.enter();
         exclusive.lock();
         try {
+            requireOpen();
             return machine.open(stop);
         } finally {
             exclusive.unlock();
-            gate.exit();
         }
     }
 
     @Override
     public void update(CommandBatch batch) throws Exception {
-        gate.enter();
         exclusive.lock();
         try {
+            requireOpen();
             machine.update(batch);
         } finally {
             exclusive.unlock();
-            gate.exit();
         }
     }
 
     @Override
     public @Nullable Object lookup(Object query) throws Exception {
-        gate.enter();
-        try {
-            return machine.lookup(query);
-        } finally {
-            gate.exit();
-        }
+        requireOpen();
+        return machine.lookup(query);
     }
 
     @Override
     public boolean updateMayBlock() {
-        if (!gate.tryEnter()) {
-            return false;
-        }
-        try {
-            return machine.updateMayBlock();
-        } finally {
-            gate.exit();
-        }
+        return machine.updateMayBlock();
     }
 
     @Override
     public boolean lookupMayBlock(Object query) {
-        if (!gate.tryEnter()) {
-            return false;
-        }
-        try {
-            return machine.lookupMayBlock(query);
-        } finally {
-            gate.exit();
-        }
+        return machine.lookupMayBlock(query);
     }
 
     @Override
     public void sync() throws Exception {
-        gate.enter();
         exclusive.lock();
         try {
+            requireOpen();
             machine.sync();
         } finally {
             exclusive.unlock();
-            gate.exit();
         }
     }
 
     @Override
     public Object prepareSnapshot() throws Exception {
-        gate.enter();
         exclusive.lock();
         try {
+            requireOpen();
             return machine.prepareSnapshot();
         } finally {
             exclusive.unlock();
-            gate.exit();
         }
     }
 
@@ -120,28 +102,51 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     @SuppressWarnings("unchecked") // the engine hands back what prepareSnapshot returned
     public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files, StopSignal stop)
             throws Exception {
-        gate.enter();
+        saving.readLock().lock();
         try {
+            requireOpen();
             machine.saveSnapshot((C) Objects.requireNonNull(context, "context"), out, stop);
         } finally {
-            gate.exit();
+            saving.readLock().unlock();
         }
     }
 
     @Override
     public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception {
-        gate.enter();
         exclusive.lock();
         try {
+            requireOpen();
             machine.recoverFromSnapshot(in, stop);
         } finally {
             exclusive.unlock();
-            gate.exit();
         }
     }
 
     @Override
     public void close() throws Exception {
-        gate.close();
+        saving.writeLock().lock();
+        try {
+            exclusive.lock();
+            try {
+                closeOnce();
+            } finally {
+                exclusive.unlock();
+            }
+        } finally {
+            saving.writeLock().unlock();
+        }
+    }
+
+    private void closeOnce() throws Exception {
+        if (!closed) {
+            closed = true;
+            machine.close();
+        }
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new IllegalStateException("the state machine is closed");
+        }
     }
 }
