@@ -93,6 +93,11 @@ public final class FakeKvService implements KvService {
         return change("remove " + address + " " + hostId);
     }
 
+    @Override
+    public CompletableFuture<MemberChange> cancel() {
+        return change("cancel");
+    }
+
     private CompletableFuture<MemberChange> change(String asked) {
         lastChange = asked;
         RuntimeException thrown = failure;

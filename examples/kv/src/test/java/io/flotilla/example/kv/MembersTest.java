@@ -72,6 +72,8 @@ class MembersTest {
         Awaitility.await()
                 .atMost(PATIENCE)
                 .until(() -> send("n1", "GET", "/readyz").contains("3 of 3 groups have removed this host"));
+        assertThat(send("n1", "GET", "/readyz")).startsWith("503");
+        assertThat(send("n1", "GET", "/raft/key?key=a")).startsWith("503");
         assertThat(send("n2", "POST", "/raft/key?key=a&val=2")).startsWith("200");
         stop("n1");
         start("n1");
@@ -102,16 +104,20 @@ class MembersTest {
         assertThat(send("n1", "POST", "/raft/join?addr=" + addressOf(4)))
                 .startsWith("409")
                 .contains("add host=ID");
-        assertThat(send("n1", "POST", join)).isEqualTo("202 " + ok("waits for n4"));
+        assertThat(send("n1", "POST", join)).startsWith("202").contains("\"result\":\"waits for n4\"");
         assertThat(send("n1", "POST", "/raft/key?key=a&val=1")).startsWith("200");
         assertThat(send("n1", "POST", "/raft/join?host=n5&addr=" + addressOf(5)))
                 .startsWith("409")
-                .contains("another change of the members is under way, of n4");
+                .contains("[add n4]", "POST /raft/cancel");
         awaitAnswer("n1", "DELETE", "/raft/del?addr=" + addressOf(4), "200 " + ok("OK"));
         assertThat(send("n1", "GET", "/raft/info")).doesNotContain("n4");
 
+        assertThat(send("n1", "POST", join)).startsWith("202");
+        awaitAnswer("n1", "POST", "/raft/cancel", "200 " + ok("OK"));
+        assertThat(send("n1", "GET", "/raft/info")).doesNotContain("n4");
+
         // Asked for first, started afterwards.
-        assertThat(send("n1", "POST", join)).isEqualTo("202 " + ok("waits for n4"));
+        assertThat(send("n1", "POST", join)).startsWith("202").contains("\"result\":\"waits for n4\"");
         start("n4", "--join=" + httpOf("n1"), "--host.address=" + addressOf(4));
         awaitReady("n4");
         awaitAnswer("n1", "POST", join, "200 " + ok("OK"));
@@ -189,6 +195,68 @@ class MembersTest {
     }
 
     @Test
+    void pendingRemovalIsCancelled() throws Exception {
+        removeSecondWhileThirdIsDown();
+        awaitAnswer("n2", "POST", "/raft/cancel", "200 " + ok("OK"));
+        awaitAnswer("n1", "DELETE", "/raft/del?host=n3", "200 " + ok("OK"));
+        assertThat(send("n1", "GET", "/raft/members")).contains("n1", "n2").doesNotContain("n3");
+        awaitReady("n2");
+    }
+
+    @Test
+    void pendingRemovalDoesNotBlockRemovingTheDeadNode() throws Exception {
+        removeSecondWhileThirdIsDown();
+        awaitAnswer("n1", "DELETE", "/raft/del?host=n3", "200 " + ok("OK"));
+        assertThat(send("n1", "GET", "/raft/members")).contains("n1").doesNotContain("n2", "n3");
+    }
+
+    @Test
+    void nodeWithAStaleMembershipDoesNotConfirmARemoval() throws Exception {
+        found(3);
+        awaitAnswer("n1", "DELETE", "/raft/del?host=n3", "200 " + ok("OK"));
+        awaitText("n3", "GET", "/readyz", "3 of 3 groups have removed this host");
+        start("n4", "--join=" + httpOf("n1"), "--host.address=" + addressOf(4));
+        awaitReady("n4");
+        stop("n2"); // misses that n3 is added again
+        awaitAnswer("n1", "POST", "/raft/join?host=n3&addr=" + addressOf(3), "200 " + ok("OK"));
+        awaitReady("n3");
+        List.of("n1", "n3", "n4").forEach(this::stop);
+        start("n2");
+        awaitText("n2", "DELETE", "/raft/del?host=n3", "503 ", "cannot confirm the membership");
+
+        start("n1");
+        start("n3");
+        awaitAnswer("n2", "DELETE", "/raft/del?host=n4", "200 " + ok("OK"));
+        assertThat(send("n2", "GET", "/raft/members")).contains("n1", "n2", "n3");
+    }
+
+    @Test
+    void wipedFirstNodeIsDisabledUntilItRejoins() throws Exception {
+        found(1);
+        for (int i = 2; i <= 3; i++) {
+            start("n" + i, "--join=" + httpOf("n1"), "--host.address=" + addressOf(i));
+            awaitReady("n" + i);
+        }
+        awaitAnswer("n1", "POST", "/raft/key?key=a&val=1", "200 " + ok("OK"));
+        stop("n1");
+        RunDirectory.remove(directory.resolve("n1"));
+        start("n1", "--members=" + founders(1));
+        assertDisabled("n1");
+
+        List.of("n1", "n2", "n3").forEach(this::stop); // no peer can tell n1 a second time
+        start("n1", "--members=" + founders(1));
+        assertDisabled("n1");
+
+        stop("n1");
+        RunDirectory.remove(directory.resolve("n1"));
+        start("n2");
+        start("n3");
+        start("n1", "--join=" + httpOf("n2"), "--host.address=" + addressOf(1));
+        awaitReady("n1");
+        awaitAnswer("n1", "GET", "/raft/key?key=a&raw=true&sync=true", "200 1");
+    }
+
+    @Test
     void whatContradictsTheMembersIsRefusedInWords() throws Exception {
         found(1);
 
@@ -209,6 +277,30 @@ class MembersTest {
         assertRefused("n2", "has 3 groups", "--join=" + httpOf("n1"), own, "--groups=4");
         assertRefused("n1", "give this host another host.id", "--join=" + httpOf("n1"), own);
         assertRefused("n2", "already used by member n1", "--join=" + httpOf("n1"), "--host.address=" + addressOf(1));
+    }
+
+    /** Leaves the removal of n2 pending, because n1 and the stopped n3 would have no quorum. */
+    private void removeSecondWhileThirdIsDown() throws Exception {
+        found(3);
+        // After a restart, no leader can still count n3 as recently alive.
+        List.of("n3", "n2", "n1").forEach(this::stop);
+        start("n1");
+        start("n2");
+        awaitText("n1", "DELETE", "/raft/del?host=n2", "\"n2 is leaving\"", "hosts: [n3]", "POST /raft/cancel");
+    }
+
+    private void awaitText(String id, String method, String target, String... parts) {
+        Awaitility.await()
+                .atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(send(id, method, target)).contains(parts));
+    }
+
+    private void assertDisabled(String id) throws Exception {
+        awaitText(id, "GET", "/readyz", "503 ", "delete its data directory and start with --join=");
+        assertThat(send(id, "GET", "/raft/key?key=a")).startsWith("503");
+        assertThat(send(id, "GET", "/raft/key?key=a&sync=true")).startsWith("503");
+        assertThat(send(id, "POST", "/raft/key?key=a&val=2")).startsWith("503");
+        assertThat(send(id, "GET", "/raft/members")).startsWith("503");
     }
 
     private void assertRefused(String id, String words, String... settings) {

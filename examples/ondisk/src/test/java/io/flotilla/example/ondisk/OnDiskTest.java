@@ -1,7 +1,9 @@
 package io.flotilla.example.ondisk;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.example.ondisk.node.DiskNode;
 import io.flotilla.example.ondisk.node.ThreeNodes;
 import java.io.IOException;
@@ -97,7 +99,7 @@ class OnDiskTest {
             assertThat(send(second, "POST", "/mraft/key", ADA)).isEqualTo("200 " + ok("\"OK\""));
             assertThat(send(second, "GET", "/mraft/join?nodeID=10005&nodeAddr=127.0.0.1:1", ""))
                     .startsWith("409 ")
-                    .contains("another change is under way, of [node10004]");
+                    .contains("a membership change is pending for [node10004]");
             DiskNode.Settings first = settingsOf(10_000, founders);
             Map<Long, String> peers = new TreeMap<>(first.peers());
             peers.put(10_004L, address);
@@ -125,6 +127,34 @@ class OnDiskTest {
             }
         } finally {
             starter.shutdownNow();
+        }
+    }
+
+    @Test
+    void pendingRemovalIsCancelledAndRemovalsNeedAQuorum(@TempDir Path directory) throws Exception {
+        try (var nodes =
+                new ThreeNodes<>(directory, GROUPS, settings -> DiskNode.start(settings, AttributeMachine::new))) {
+            DiskNode first = nodes.get(0);
+            first.awaitLeaders();
+            nodes.get(1).awaitLeaders();
+            nodes.get(2).close();
+            var retrying = Awaitility.await()
+                    .atMost(Duration.ofMinutes(1))
+                    .ignoreExceptionsInstanceOf(FlotillaException.class);
+            // This addition outlasts an election timeout, after which the leaders know that 10002 is down.
+            String absent = "127.0.0.1:" + freePort();
+            retrying.until(() -> !first.join(10_003, absent));
+            retrying.until(() -> first.remove(10_003));
+            retrying.until(() -> !first.remove(10_001));
+            retrying.until(() -> first.join(10_001, first.addresses().getOrDefault(10_001L, "")));
+            retrying.until(() -> first.remove(10_002));
+            assertThat(first.info().groups())
+                    .allSatisfy(group ->
+                            assertThat(group.membership().voters().values()).containsExactly("node10000", "node10001"));
+
+            // The local view says that 10002 is gone, but only a quorum can confirm that it was not added again.
+            nodes.get(1).close();
+            assertThatThrownBy(() -> first.remove(10_002)).isInstanceOf(FlotillaException.class);
         }
     }
 

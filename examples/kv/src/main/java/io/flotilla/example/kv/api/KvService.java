@@ -61,6 +61,9 @@ public interface KvService {
      */
     CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId);
 
+    /** Cancels all pending membership changes, unless one has entered joint consensus. */
+    CompletableFuture<MemberChange> cancel();
+
     /** Lets this host's replica of a group take part again that failed, once what caused it is mended. Completes when it has started. */
     CompletableFuture<@Nullable Void> resume(long group);
 

@@ -4,9 +4,14 @@ package io.flotilla.example.kv.api;
  * The result of a membership request.
  *
  * @param state progress of the change
- * @param words message for the client
+ * @param words result or error message; clients compare results, so their text is fixed
+ * @param detail explanation that accompanies a result; may be empty
  */
-public record MemberChange(State state, String words) {
+public record MemberChange(State state, String words, String detail) {
+    public MemberChange(State state, String words) {
+        this(state, words, "");
+    }
+
     /** How a change stands. */
     public enum State {
         /** In every group the members are what was asked for. */
@@ -23,8 +28,8 @@ public record MemberChange(State state, String words) {
         return new MemberChange(State.DONE, "OK");
     }
 
-    public static MemberChange underWay(String words) {
-        return new MemberChange(State.UNDER_WAY, words);
+    public static MemberChange underWay(String words, String detail) {
+        return new MemberChange(State.UNDER_WAY, words, detail);
     }
 
     public static MemberChange conflict(String words) {

@@ -41,8 +41,8 @@ record Answer(int status, String contentType, byte[] body, int retryAfterSeconds
     }
 
     /** It has begun and is not done. */
-    static Answer accepted(Object result) {
-        return success(202, result, "");
+    static Answer accepted(Object result, String message) {
+        return success(202, result, message);
     }
 
     private static Answer success(int status, @Nullable Object result, String message) {

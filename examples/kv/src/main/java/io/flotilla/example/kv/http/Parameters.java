@@ -69,4 +69,8 @@ final class Parameters {
                 throw new BadRequestException("parameter \"" + name + "\" must be true or false, not \"" + text + "\"");
         };
     }
+
+    boolean isEmpty() {
+        return values.isEmpty();
+    }
 }

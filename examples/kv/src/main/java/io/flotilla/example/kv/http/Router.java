@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  *   GET    /raft/members                            what a host has to know to join: {"deployment","groups","hosts"}
  *   POST   /raft/join?addr=HOST:PORT[&amp;host=ID]      202 "waits for ID"; "OK" once that host has a vote in every group
  *   DELETE /raft/del?addr=HOST:PORT or host=ID      202 "ID is leaving"; "OK" once it is a member of none
+ *   POST   /raft/cancel                             "OK" once no membership change is pending
  *   POST   /raft/resume?group=N                     "OK" once this host's replica of a group that failed has started again
  *   GET    /healthz                                 200 while the process serves HTTP
  *   GET    /readyz                                  200 while every group can be read and written here
@@ -52,6 +53,7 @@ final class Router {
                     readOnly(request, () -> Answer.ok(service.deployment().fields()));
                 case "/raft/join" -> join(request);
                 case "/raft/del" -> remove(request);
+                case "/raft/cancel" -> cancel(request);
                 case "/raft/resume" -> resume(request);
                 case "/healthz" -> readOnly(request, () -> Answer.ok("OK"));
                 case "/readyz" -> readOnly(request, this::readiness);
@@ -118,6 +120,16 @@ final class Router {
         return changed(service.remove(host.address(), host.id()));
     }
 
+    private CompletableFuture<Answer> cancel(Request request) throws BadRequestException {
+        if (!request.method().equals("POST")) {
+            throw wrongMethod(request, "POST");
+        }
+        if (!request.parameters().isEmpty()) {
+            throw new BadRequestException("/raft/cancel takes no parameters; it cancels all pending changes");
+        }
+        return changed(service.cancel());
+    }
+
     private CompletableFuture<Answer> resume(Request request) throws BadRequestException {
         if (!request.method().equals("POST")) {
             throw wrongMethod(request, "POST");
@@ -137,8 +149,8 @@ final class Router {
 
     private static Answer answer(MemberChange change) {
         return switch (change.state()) {
-            case DONE -> Answer.ok(change.words());
-            case UNDER_WAY -> Answer.accepted(change.words());
+            case DONE -> Answer.ok(change.words(), change.detail());
+            case UNDER_WAY -> Answer.accepted(change.words(), change.detail());
             case CONFLICT -> Answer.error(409, change.words(), Outcome.NOT_APPLIED);
             case UNKNOWN -> Answer.error(404, change.words(), Outcome.NOT_APPLIED);
         };

@@ -2,6 +2,7 @@ package io.flotilla.example.kv.members;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
+import io.flotilla.HostHealth;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.Deployment;
@@ -9,7 +10,9 @@ import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
+import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.spi.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,15 +20,16 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a host a member of every group, or of none. Each request begins the change, waits for a moment, and says how far it is: to ask again
- * is to wait on. The groups change one by one, and go on by themselves once they have begun. Thread safe.
+ * Adds a host to every group, removes it, or cancels pending changes. A request is checked against a linearizable read
+ * of the memberships, starts the change, waits briefly and reports progress. Each group then continues on its own;
+ * repeating the request polls it. Thread safe.
  */
 public final class MemberChanges {
     /** How long a request waits for the change that it asks for. */
@@ -36,10 +40,7 @@ public final class MemberChanges {
     private final int groups;
     private final AddressBook book;
 
-    /** What this node asks its groups for now, and for whom; one at a time. */
-    private @Nullable Asked asked;
-
-    private record Asked(String words, CompletableFuture<MemberChange> answer) {}
+    private final Executor executor;
 
     /**
      * What is asked of every group.
@@ -64,7 +65,9 @@ public final class MemberChanges {
         DONE
     }
 
-    public MemberChanges(NodeHost host, String ownHostId, int groups, AddressBook book) {
+    /** @param executor runs the steps that may block briefly */
+    public MemberChanges(NodeHost host, String ownHostId, int groups, AddressBook book, Executor executor) {
+        this.executor = executor;
         this.host = host;
         this.ownHostId = ownHostId;
         this.groups = groups;
@@ -79,11 +82,15 @@ public final class MemberChanges {
      * @param store incarnation of the log store that it comes with: with another one it is no member yet; 0 for any
      */
     public CompletableFuture<MemberChange> join(String address, @Nullable String hostId, long store) {
-        Map<Long, Membership> now = memberships();
+        return withCurrent(entries -> join(membershipsOf(entries), address, hostId, store));
+    }
+
+    private CompletableFuture<MemberChange> join(
+            Map<Long, Membership> now, String address, @Nullable String hostId, long store) {
         String id = hostId != null ? hostId : book.hostAt(address);
         if (id == null || (hostId == null && !isMember(now.values(), id) && !isConnected(id))) {
-            return answered(MemberChange.conflict("no host answers at " + address
-                    + " that is known here: add host=ID, its host.id, or start it with --join"));
+            return answered(MemberChange.conflict("no known host is connected at " + address
+                    + "; add host=ID to the request, or start the node with --join"));
         }
         MemberChange refusal = refusal(now.values(), id, address);
         if (refusal != null) {
@@ -91,7 +98,7 @@ public final class MemberChanges {
         }
         book.put(id, address);
         return ask(new Change(
-                "join " + id,
+                "add " + id,
                 group -> host.addMember(group, id, address, PATIENCE),
                 membership -> joined(membership, id, store),
                 Progress.NOT_BEGUN,
@@ -105,26 +112,27 @@ public final class MemberChanges {
      * @param hostId its name; null if {@code address} says who
      */
     public CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId) {
-        String id = hostId != null || address == null ? hostId : book.hostAt(address);
-        if (ownHostId.equals(id) && isMemberOfNone()) {
+        if (ownHostId.equals(idOf(address, hostId)) && isMemberOfNone()) {
             return answered(MemberChange.done());
         }
-        Map<Long, Membership> now = memberships();
+        return withCurrent(entries -> remove(membershipsOf(entries), address, hostId));
+    }
+
+    private CompletableFuture<MemberChange> remove(
+            Map<Long, Membership> now, @Nullable String address, @Nullable String hostId) {
+        String id = idOf(address, hostId);
         if (id == null || !(isMember(now.values(), id) || book.addresses().containsKey(id))) {
             return answered(MemberChange.unknown("no host is known "
-                    + (hostId == null ? "at " + address : "as " + hostId) + "; known are " + book.addresses()));
+                    + (hostId == null ? "at " + address : "as " + hostId) + "; known hosts: " + book.addresses()));
         }
-        String changing = changing(now.values(), id);
-        if (changing != null) {
-            return answered(MemberChange.conflict(changing));
-        }
+
         for (Map.Entry<Long, Membership> group : now.entrySet()) {
             boolean remains = group.getValue().members().values().stream()
                     .anyMatch(member -> member.target() == MemberRole.VOTER
                             && !member.hostId().equals(id));
             if (!remains) {
                 return answered(MemberChange.conflict("host " + id + " is the last voter of group " + group.getKey()
-                        + ": without it nothing could be read or written; let another host join first"));
+                        + "; add another host first, or cancel pending removals with POST /raft/cancel"));
             }
         }
         return ask(new Change(
@@ -135,6 +143,86 @@ public final class MemberChanges {
                 membership -> left(membership, id),
                 id.equals(ownHostId) ? Progress.DONE : Progress.NOT_BEGUN,
                 id + " is leaving"));
+    }
+
+    private @Nullable String idOf(@Nullable String address, @Nullable String hostId) {
+        return hostId != null || address == null ? hostId : book.hostAt(address);
+    }
+
+    /** Cancels the pending change of every group. Groups that have completed theirs are not reverted. */
+    public CompletableFuture<MemberChange> cancel() {
+        return withCurrent(this::cancel);
+    }
+
+    private CompletableFuture<MemberChange> cancel(List<MembershipEntry> entries) {
+        Map<Long, Membership> now = membershipsOf(entries);
+        if (now.values().stream().anyMatch(Membership::isJoint)) {
+            return answered(MemberChange.conflict(pending(now.values())));
+        }
+        boolean uniform = now.values().stream()
+                        .map(each -> voters(each).keySet())
+                        .distinct()
+                        .count()
+                == 1;
+        MemberChange done = uniform
+                ? MemberChange.done()
+                : new MemberChange(
+                        MemberChange.State.DONE,
+                        "OK",
+                        "some groups had already completed the change; see /raft/info, and add or remove the host again");
+        Change change = new Change(
+                "cancel the change",
+                group -> restoreVoters(group, entries.get((int) group)),
+                membership -> membership.isChanging() ? Progress.NOT_BEGUN : Progress.DONE,
+                Progress.NOT_BEGUN,
+                "");
+        return ask(change).thenApply(cancelled -> done);
+    }
+
+    /** The expected index keeps this from undoing a change that completed after {@code entry} was read. */
+    private CompletableFuture<Membership> restoreVoters(long group, MembershipEntry entry) {
+        return entry.membership().isChanging()
+                ? host.reconfigure(group, voters(entry.membership()), entry.index(), PATIENCE)
+                : CompletableFuture.completedFuture(entry.membership());
+    }
+
+    private static Map<String, MemberSpec> voters(Membership membership) {
+        Map<String, MemberSpec> voters = new TreeMap<>();
+        membership.voters().values().forEach(id -> voters.put(id, MemberSpec.voter("")));
+        return voters;
+    }
+
+    /** Reads the membership of every group linearizably, and passes the entries to {@code action} in group order. */
+    private CompletableFuture<MemberChange> withCurrent(
+            Function<List<MembershipEntry>, CompletableFuture<MemberChange>> action) {
+        Map<Long, Membership> local = memberships();
+        List<CompletableFuture<MembershipEntry>> reads = local.keySet().stream()
+                .map(group -> host.membership(group, PATIENCE))
+                .toList();
+        return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+                .handleAsync(
+                        (all, failure) -> {
+                            if (failure != null) {
+                                throw new FlotillaException.Unavailable(
+                                        Outcome.NOT_APPLIED,
+                                        "cannot confirm the membership with a quorum ("
+                                                + Failure.ofRead(failure).message() + "); " + pending(local.values()),
+                                        failure);
+                            }
+                            return reads.stream().map(CompletableFuture::join).toList();
+                        },
+                        executor)
+                .thenCompose(action);
+    }
+
+    private static Map<Long, Membership> membershipsOf(List<MembershipEntry> entries) {
+        Map<Long, Membership> byGroup = new TreeMap<>();
+        entries.forEach(entry -> byGroup.put((long) byGroup.size(), entry.membership()));
+        return byGroup;
+    }
+
+    private String pending(Collection<Membership> memberships) {
+        return PendingChanges.describe(memberships, this::isConnected);
     }
 
     /** The members' hosts as a new one has to know them. */
@@ -153,9 +241,12 @@ public final class MemberChanges {
     }
 
     private @Nullable MemberChange refusal(Collection<Membership> now, String id, String address) {
-        String changing = changing(now, id);
-        if (changing != null) {
-            return MemberChange.conflict(changing);
+        boolean othersChange = now.stream()
+                .flatMap(membership -> membership.members().values().stream())
+                .anyMatch(member ->
+                        member.role() != member.target() && !member.hostId().equals(id));
+        if (othersChange && !isMember(now, id)) {
+            return MemberChange.conflict("cannot add " + id + " now: " + pending(now));
         }
         String other = book.hostAt(address);
         if (other != null && !other.equals(id) && isMember(now, other)) {
@@ -163,52 +254,19 @@ public final class MemberChanges {
         }
         String known = book.addresses().get(id);
         if (known != null && !known.equals(address) && isMember(now, id) && isConnected(id)) {
-            return MemberChange.conflict("host " + id + " is a member and answers at " + known
+            return MemberChange.conflict("host " + id + " is already a member and is running at " + known
                     + "; a host at another address needs another host.id");
         }
         return null;
     }
 
-    /** That other hosts are on their way in or out, in words; null if none is. */
-    private static @Nullable String changing(Collection<Membership> now, String id) {
-        TreeSet<String> others = new TreeSet<>();
-        for (Membership membership : now) {
-            for (Member member : membership.members().values()) {
-                if (member.role() != member.target() && !member.hostId().equals(id)) {
-                    others.add(member.hostId());
-                }
-            }
-        }
-        return others.isEmpty()
-                ? null
-                : "another change of the members is under way, of " + String.join(", ", others)
-                        + "; wait for its end, or withdraw it (DELETE /raft/del?host=" + others.first() + ")";
-    }
-
     private CompletableFuture<MemberChange> ask(Change change) {
-        CompletableFuture<MemberChange> answer = new CompletableFuture<>();
-        synchronized (this) {
-            Asked present = asked;
-            if (present != null) {
-                return present.words.equals(change.words)
-                        ? present.answer.copy()
-                        : answered(MemberChange.conflict(
-                                "this node asks for another change at this moment (" + present.words + "); try again"));
-            }
-            asked = new Asked(change.words, answer);
-        }
         List<CompletableFuture<Membership>> results = new ArrayList<>();
         for (long group = 0; group < groups; group++) {
             results.add(askOne(group, change));
         }
-        var unused = CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-                .whenComplete((all, failure) -> {
-                    synchronized (this) {
-                        asked = null;
-                    }
-                    judge(results, change, failure, answer);
-                });
-        return answer.copy();
+        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                .handleAsync((all, failure) -> judge(results, change, failure), executor);
     }
 
     private static CompletableFuture<Membership> askOne(long group, Change change) {
@@ -220,27 +278,26 @@ public final class MemberChanges {
     }
 
     /** What counts is what the groups' memberships say, whether or not somebody could wait for it. */
-    private void judge(
-            List<CompletableFuture<Membership>> results,
-            Change change,
-            @Nullable Throwable failure,
-            CompletableFuture<MemberChange> answer) {
+    private MemberChange judge(
+            List<CompletableFuture<Membership>> results, Change change, @Nullable Throwable failure) {
         boolean done = true;
         for (int group = 0; group < groups; group++) {
             Progress progress = progressOf(group, results.get(group), change);
             if (progress == Progress.NOT_BEGUN) {
                 String why = failure == null
-                        ? "its leader has not met that host yet"
+                        ? "its leader has not connected to that host yet"
                         : Failure.ofWrite(failure).message();
-                answer.completeExceptionally(new FlotillaException.Unavailable(
+                throw new FlotillaException.Unavailable(
                         Outcome.UNKNOWN,
-                        "group " + group + " has not begun to " + change.words + ", ask again: " + why,
-                        null));
-                return;
+                        "group " + group + " has not started to " + change.words + ": " + why + "; retry the request",
+                        null);
             }
             done &= progress == Progress.DONE;
         }
-        answer.complete(done ? MemberChange.done() : MemberChange.underWay(change.underWay));
+        return done
+                ? MemberChange.done()
+                : MemberChange.underWay(
+                        change.underWay, pending(localMemberships().values()));
     }
 
     private Progress progressOf(long group, CompletableFuture<Membership> result, Change change) {
@@ -279,25 +336,34 @@ public final class MemberChanges {
 
     /** @throws FlotillaException.Unavailable if this node is not a member of every group itself: then it cannot speak for them */
     private Map<Long, Membership> memberships() {
-        Map<Long, Membership> all = new TreeMap<>();
-        for (GroupInfo group : host.info().groups()) {
-            if (group.membership().contains(group.replicaId())) {
-                all.put(group.groupId(), group.membership());
-            }
-        }
+        Map<Long, Membership> all = localMemberships();
         if (all.size() < groups) {
             throw new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED,
                     "host " + ownHostId + " is a member of " + all.size() + " of " + groups
-                            + " groups, and cannot speak for the others; ask another node",
+                            + " groups; send the request to another node",
                     null);
         }
         return all;
     }
 
+    /** This node's possibly stale view of the groups that it belongs to. */
+    private Map<Long, Membership> localMemberships() {
+        HostHealth health = host.health();
+        if (!health.live()) {
+            throw new FlotillaException.Unavailable(Outcome.UNKNOWN, String.join("; ", health.problems()), null);
+        }
+        Map<Long, Membership> all = new TreeMap<>();
+        for (GroupInfo group : host.info().groups()) {
+            if (!group.role().equals("removed") && group.membership().contains(group.replicaId())) {
+                all.put(group.groupId(), group.membership());
+            }
+        }
+        return all;
+    }
+
     private boolean isMemberOfNone() {
-        return host.info().groups().stream()
-                .noneMatch(group -> group.membership().contains(group.replicaId()));
+        return localMemberships().isEmpty();
     }
 
     private boolean isConnected(String id) {

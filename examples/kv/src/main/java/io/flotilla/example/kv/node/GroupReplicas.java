@@ -74,6 +74,9 @@ public final class GroupReplicas implements AutoCloseable {
                     startMember(group);
                 }
             } catch (FlotillaException.Unavailable e) {
+                if (!host.health().live()) {
+                    return; // the host is disabled: stay up, so that /readyz can give the reason
+                }
                 LOG.error("group {} cannot be started: {}", group, e.getMessage(), e);
                 faults.put(group, String.valueOf(e.getMessage()));
                 if (faults.size() == config.groups()) {

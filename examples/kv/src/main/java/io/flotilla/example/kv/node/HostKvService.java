@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -63,14 +62,20 @@ public final class HostKvService implements KvService, AutoCloseable {
         this.host = host;
         this.readiness = readiness;
         this.book = book;
-        this.members = new MemberChanges(host, config.hostId(), config.groups(), book);
+
         this.readers = new ThreadPoolExecutor(
                 config.threads(),
                 config.threads(),
                 0,
                 TimeUnit.MILLISECONDS,
                 new ArrayBlockingQueue<>(READ_QUEUE),
-                task -> new Thread(task, "kv-reader"));
+                task -> new Thread(task, "kv-reader"),
+                (task, pool) -> {
+                    throw pool.isShutdown()
+                            ? new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the node is stopping")
+                            : new FlotillaException.Busy(READ_QUEUE + " reads are already queued; try again");
+                });
+        this.members = new MemberChanges(host, config.hostId(), config.groups(), book, readers);
     }
 
     @Override
@@ -98,11 +103,8 @@ public final class HostKvService implements KvService, AutoCloseable {
     private <T> CompletableFuture<T> apart(Supplier<T> work) {
         try {
             return CompletableFuture.supplyAsync(work, readers);
-        } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(
-                    readers.isShutdown()
-                            ? new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the node is stopping")
-                            : new FlotillaException.Busy(READ_QUEUE + " reads are already queued; try again"));
+        } catch (FlotillaException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 
@@ -141,6 +143,12 @@ public final class HostKvService implements KvService, AutoCloseable {
     @SuppressWarnings("FutureReturnValueIgnored") // the inner future is what comes out
     public CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId) {
         return apart(() -> members.remove(address, hostId)).thenCompose(change -> change);
+    }
+
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // thenCompose returns the inner future
+    public CompletableFuture<MemberChange> cancel() {
+        return apart(members::cancel).thenCompose(change -> change);
     }
 
     @Override

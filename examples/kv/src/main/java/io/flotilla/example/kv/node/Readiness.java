@@ -23,15 +23,14 @@ public final class Readiness implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
     private static final long ROUND_MS = 50;
-    private static final int ROUNDS_PER_LOOK = 20;
+    private static final long ADVICE_MS = 1_000;
 
     /** In the words with which other hosts refuse one that comes with a new store and does not join. */
-    private static final String LOST_STORE = "its store was wiped or replaced";
+    private static final String LOST_STORE = "wiped or replaced";
 
     private static final String LOST_STORE_ADVICE =
-            "this host had another data directory before, and the others refuse it with this one: to replace what is"
-                    + " lost, delete this directory and start with --join=HTTP-ADDRESS-OF-A-MEMBER instead of"
-                    + " --members";
+            "the cluster knows this host with a different data directory. To rejoin, stop the node, delete its data"
+                    + " directory and start with --join=MEMBER_HTTP_ADDRESS and --host.address instead of --members";
 
     private final NodeHost host;
     private final int groups;
@@ -42,8 +41,7 @@ public final class Readiness implements AutoCloseable {
     private final Set<Long> waiting = new ConcurrentSkipListSet<>();
     private final Set<Long> probing = new ConcurrentSkipListSet<>();
     private final ScheduledExecutorService rounds;
-    private boolean announced;
-    private int round;
+
     private boolean advised;
 
     public Readiness(NodeHost host, int groups, GroupReplicas replicas, @Nullable Joining joining) {
@@ -63,15 +61,20 @@ public final class Readiness implements AutoCloseable {
 
     /** Begins to ask; every replica has been started. */
     public void start() {
-        var unused = rounds.scheduleWithFixedDelay(this::round, 0, ROUND_MS, TimeUnit.MILLISECONDS);
+        rounds.execute(this::round);
+        var unused = rounds.scheduleWithFixedDelay(this::logAdvice, 0, ADVICE_MS, TimeUnit.MILLISECONDS);
     }
 
     /** Why the node cannot serve now, in words; empty when it can. Any thread; does not block. */
     String reason() {
+        HostHealth health = host.health();
+        if (!health.live()) {
+            return advice() + String.join("; ", health.problems());
+        }
         int removed = replicas.removedCount();
         if (removed > 0) {
             return removed + " of " + groups
-                    + " groups have removed this host: it can be stopped, or made a member again"
+                    + " groups have removed this host: stop it, or add it again"
                     + " (POST /raft/join on a member)";
         }
         if (!waiting.isEmpty()) {
@@ -81,11 +84,14 @@ public final class Readiness implements AutoCloseable {
         for (long group = 0; group < groups; group++) {
             try {
                 GroupInfo now = host.info(group);
+                if (now.role().equals("removed")) {
+                    return "this host was removed from group " + group;
+                }
                 if (!now.leader().isKnown()) {
-                    return "group " + group + " has no known leader now. " + host.status();
+                    return "group " + group + " has no known leader. " + host.status();
                 }
                 if (!now.membership().voters().containsKey(now.replicaId())) {
-                    return "this host has no vote in group " + group + " yet";
+                    return "this host is not a voter of group " + group + " yet";
                 }
             } catch (FlotillaException e) {
                 return "group " + group + ": " + e.getMessage();
@@ -94,7 +100,6 @@ public final class Readiness implements AutoCloseable {
         if (replicas.isDiskFull()) {
             return "the disk of the key-value store is full: writes wait until there is space";
         }
-        HostHealth health = host.health();
         return health.ready() ? "" : String.join("; ", health.problems());
     }
 
@@ -108,8 +113,13 @@ public final class Readiness implements AutoCloseable {
     }
 
     private boolean isRefused() {
+        HostHealth health = host.health();
+        if (!health.live()) {
+            return health.problems().stream().anyMatch(problem -> problem.contains(LOST_STORE));
+        }
         return host.info().connections().values().stream()
-                .anyMatch(connection -> connection.lastProblem().contains(LOST_STORE));
+                .anyMatch(connection -> connection.lastProblem().contains("refused by ")
+                        && connection.lastProblem().contains(LOST_STORE));
     }
 
     @Override
@@ -123,14 +133,19 @@ public final class Readiness implements AutoCloseable {
                 probe(group);
             }
         }
-        if (++round % ROUNDS_PER_LOOK == 0 && !advised && joining == null && isRefused()) {
+
+        if (waiting.isEmpty()) {
+            LOG.info("ready: {} groups can be read and written", groups);
+        } else {
+            var unused = rounds.schedule(this::round, ROUND_MS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** Keeps running on a ready node, because its former cluster may contact it at any time. */
+    private void logAdvice() {
+        if (!advised && joining == null && isRefused()) {
             advised = true;
             LOG.error("{}", LOST_STORE_ADVICE);
-        }
-        if (waiting.isEmpty() && !announced) {
-            announced = true;
-            LOG.info("ready: {} groups can be read and written", groups);
-            rounds.shutdown();
         }
     }
 

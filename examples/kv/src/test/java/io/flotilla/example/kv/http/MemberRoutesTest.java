@@ -71,6 +71,8 @@ class MemberRoutesTest {
         DELETE | /raft/del                           | 400 | exactly one
         DELETE | /raft/del?addr=a:1&host=b           | 400 | exactly one
         POST   | /raft/del?host=b                    | 405 | DELETE
+        GET    | /raft/cancel                        | 405 | POST
+        POST   | /raft/cancel?host=b                 | 400 | takes no parameters
         POST   | /raft/resume                        | 400 | group
         POST   | /raft/resume?group=x                | 400 | the number of a group
         GET    | /raft/resume?group=1                | 405 | POST

@@ -6,7 +6,9 @@ import io.flotilla.NodeHost;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a node a voter of every group, or a member of none. All groups change at once, and go on by themselves: to ask again is to wait on. Each
- * answer is true when the change is done, and false while it goes on. Blocks, for three seconds at most. Thread safe.
+ * answer is true when the change is done, and false while it goes on. Blocks, for six seconds at most. Thread safe.
  */
 final class Members {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -49,14 +51,17 @@ final class Members {
      * @throws FlotillaException if some group has not begun; to be asked again
      */
     boolean join(String name, String address) {
-        refuseBeside(name);
+        SortedMap<Long, Membership> now = memberships();
+        if (!isMember(name, now.values())) {
+            refuseWhileChanging(now.values());
+        }
         SortedMap<String, String> addresses = new TreeMap<>(host.addresses());
         String known = addresses.get(name);
-        if (isMember(name) && known != null && !known.equals(address)) {
+        if (isMember(name, now.values()) && known != null && !known.equals(address)) {
             throw new HttpFailure(CONFLICT, "<" + name + "> conflict: it is a member already, at " + known);
         }
         addresses.forEach((other, at) -> {
-            if (at.equals(address) && !other.equals(name) && isMember(other)) {
+            if (at.equals(address) && !other.equals(name) && isMember(other, now.values())) {
                 throw new HttpFailure(CONFLICT, "<" + name + "> conflict: " + address + " is the address of " + other);
             }
         });
@@ -80,14 +85,14 @@ final class Members {
         if (name.equals(ownName) && groups.stream().map(host::info).allMatch(Members::isRemoved)) {
             return true;
         }
-        refuseBeside(name);
-        if (!isMember(name) && !host.addresses().containsKey(name)) {
+        SortedMap<Long, Membership> now = memberships();
+        if (!isMember(name, now.values()) && !host.addresses().containsKey(name)) {
             throw new HttpFailure(
                     UNKNOWN,
                     "<" + name + "> is unknown; known nodes: "
                             + host.addresses().keySet());
         }
-        for (Membership membership : memberships()) {
+        for (Membership membership : now.values()) {
             if (membership.members().values().stream()
                     .noneMatch(member -> !isOn(member, name) && member.target() == MemberRole.VOTER)) {
                 throw new HttpFailure(CONFLICT, "<" + name + "> is the last voter; let another node join first");
@@ -95,9 +100,9 @@ final class Members {
         }
         return change(
                 name,
-                group -> isMember(name, host.info(group))
+                group -> isMember(name, List.of(now.get(group)))
                         ? host.removeMember(group, name, TIMEOUT)
-                        : CompletableFuture.completedFuture(host.info(group).membership()),
+                        : CompletableFuture.completedFuture(now.get(group)),
                 membership -> membership.members().values().stream()
                         .noneMatch(member -> isOn(member, name) && member.target() != MemberRole.LEAVING));
     }
@@ -130,12 +135,12 @@ final class Members {
         }
     }
 
-    /** One change at a time: a node that never comes would keep the next one waiting. */
-    private void refuseBeside(String name) {
+    /** An addition would wait behind a pending one whose node never starts. */
+    private static void refuseWhileChanging(Collection<Membership> now) {
         TreeSet<String> others = new TreeSet<>();
-        for (Membership membership : memberships()) {
+        for (Membership membership : now) {
             for (Member member : membership.members().values()) {
-                if (member.role() != member.target() && !isOn(member, name)) {
+                if (member.role() != member.target()) {
                     others.add(member.hostId());
                 }
             }
@@ -143,16 +148,15 @@ final class Members {
         if (!others.isEmpty()) {
             throw new HttpFailure(
                     CONFLICT,
-                    "another change is under way, of " + others + ": wait for its end, or withdraw it with /mraft/del");
+                    "a membership change is pending for " + others
+                            + "; wait for it, or cancel an addition with /mraft/del and a removal with /mraft/join");
         }
     }
 
-    private boolean isMember(String name) {
-        return groups.stream().anyMatch(group -> isMember(name, host.info(group)));
-    }
-
-    private static boolean isMember(String name, GroupInfo group) {
-        return group.membership().members().values().stream().anyMatch(member -> isOn(member, name));
+    private static boolean isMember(String name, Collection<Membership> memberships) {
+        return memberships.stream()
+                .flatMap(membership -> membership.members().values().stream())
+                .anyMatch(member -> isOn(member, name));
     }
 
     private static boolean isOn(Member member, String name) {
@@ -164,11 +168,16 @@ final class Members {
         return group.role().equals("removed");
     }
 
-    private List<Membership> memberships() {
+    /** Reads the membership of every group linearizably, because the local view may be stale. */
+    private SortedMap<Long, Membership> memberships() {
         List<GroupInfo> infos = groups.stream().map(host::info).toList();
         if (infos.stream().anyMatch(Members::isRemoved)) {
             throw new HttpFailure(UNAVAILABLE, "<" + ownName + "> was removed; send the request to another node");
         }
-        return infos.stream().map(GroupInfo::membership).toList();
+        SortedMap<Long, CompletableFuture<MembershipEntry>> reads = new TreeMap<>();
+        groups.forEach(group -> reads.put(group, host.membership(group, TIMEOUT)));
+        SortedMap<Long, Membership> current = new TreeMap<>();
+        reads.forEach((group, read) -> current.put(group, DiskNode.join(read).membership()));
+        return current;
     }
 }

@@ -1,0 +1,49 @@
+package io.flotilla.example.kv.members;
+
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.Membership;
+import java.util.Collection;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** Explains to an operator which membership changes are pending, which hosts they need, and how to proceed. */
+final class PendingChanges {
+    private PendingChanges() {}
+
+    static String describe(Collection<Membership> memberships, Predicate<String> isConnected) {
+        Set<String> changes = new TreeSet<>();
+        Set<String> unreachable = new TreeSet<>();
+        for (Membership membership : memberships) {
+            for (Member member : membership.members().values()) {
+                unreachable.add(member.hostId());
+                if (member.role() != member.target()) {
+                    changes.add((member.target() == MemberRole.LEAVING ? "remove " : "add ") + member.hostId());
+                }
+            }
+        }
+        unreachable.removeIf(isConnected);
+        String missing = unreachable.isEmpty() ? "" : "; unreachable hosts: " + unreachable;
+        for (Membership membership : memberships) {
+            if (membership.isJoint()) {
+                return joint(membership) + missing;
+            }
+        }
+        return changes.isEmpty()
+                ? "this node knows of no pending change" + missing
+                : "pending membership change " + changes + missing
+                        + "; wait for it to finish, or cancel it with POST /raft/cancel";
+    }
+
+    private static String joint(Membership membership) {
+        Set<String> old = new TreeSet<>();
+        membership.members().forEach((replicaId, member) -> {
+            if (membership.outgoing().contains(replicaId)) {
+                old.add(member.hostId());
+            }
+        });
+        return "a change is in joint consensus and cannot be cancelled; it needs a majority of both " + old + " and "
+                + new TreeSet<>(membership.voters().values());
+    }
+}
