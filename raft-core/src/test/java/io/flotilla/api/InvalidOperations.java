@@ -1,0 +1,126 @@
+package io.flotilla.api;
+
+import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ListMachines.HEADER_BYTES;
+import static io.flotilla.api.ListMachines.QUERY;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.FlotillaException.DeadlineExceeded;
+import io.flotilla.FlotillaException.InvalidRequest;
+import io.flotilla.FlotillaException.LookupFailed;
+import io.flotilla.FlotillaException.PayloadTooBig;
+import io.flotilla.FlotillaException.UnknownGroup;
+import io.flotilla.NodeHost;
+import io.flotilla.Routing;
+import io.flotilla.config.Limits;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Caller mistakes. Each must get a typed error and leave the model unchanged. */
+final class InvalidOperations {
+    static final List<Operation> ALL = List.of(
+            new Operation("invalid host id", 3, InvalidOperations::invalidHostId),
+            new Operation("invalid membership", 3, InvalidOperations::invalidMembership),
+            new Operation("invalid transfer", 2, InvalidOperations::invalidTransfer),
+            new Operation("invalid request", 2, InvalidOperations::invalidRequest),
+            new Operation("unknown group", 2, InvalidOperations::unknownGroup),
+            new Operation(
+                    "call on a non-member",
+                    4,
+                    step -> assertNoReplica(
+                            step.cluster,
+                            step.on(step.pickHost(step::isVacant), "calls that need a replica"),
+                            step.group.id)));
+
+    private static final long UNKNOWN_GROUP = 99;
+
+    private InvalidOperations() {}
+
+    private static void invalidHostId(Step step) {
+        String id = step.pick(List.of("", "x".repeat(300), "é".repeat(128)));
+        NodeHost host = step.on(step.member(), "membership calls with a host id of " + id.length() + " characters");
+        assertInvalid(step, () -> host.addMember(step.group.id, id, "h9:1", TIMEOUT));
+        assertInvalid(step, () -> host.removeMember(step.group.id, id, TIMEOUT));
+        assertInvalid(step, () -> host.reconfigure(step.group.id, Map.of(id, MemberSpec.voter("h9:1")), TIMEOUT));
+    }
+
+    private static void invalidMembership(Step step) {
+        NodeHost host = step.on(step.member(), "invalid membership calls");
+        long group = step.group.id;
+        for (String outsider : Cluster.hosts(other -> !step.group.members.containsKey(other))) {
+            assertInvalid(step, () -> host.removeMember(group, outsider, TIMEOUT));
+        }
+        List<String> voters = Cluster.hosts(step.group::isVoter);
+        if (voters.size() == 1) {
+            assertInvalid(step, () -> host.removeMember(group, voters.get(0), TIMEOUT));
+        }
+        assertInvalid(step, () -> host.reconfigure(group, Map.of(), TIMEOUT));
+        assertInvalid(step, () -> host.reconfigure(group, Map.of("h1", MemberSpec.learner("")), TIMEOUT));
+        assertInvalid(step, () -> host.addMember(group, "h9", "no port", TIMEOUT));
+        assertInvalid(step, () -> host.addMember(group, "h9", "x".repeat(70_000) + ":1", TIMEOUT));
+    }
+
+    private static void invalidTransfer(Step step) {
+        String target = step.pickHost(host -> !step.group.isVoter(host));
+        NodeHost host = step.on(step.member(), "transferLeadership to non-voter " + target);
+        assertInvalid(step, () -> host.transferLeadership(step.group.id, target, TIMEOUT));
+        assertInvalid(step, () -> host.transferLeadership(step.group.id, step.pick(List.of(-1L, 0L, 9_999L)), TIMEOUT));
+    }
+
+    private static void invalidRequest(Step step) {
+        String caller = step.member();
+        NodeHost host = step.on(caller, "invalid requests");
+        Cluster cluster = step.cluster;
+        long group = step.group.id;
+        Duration expired = Duration.ofSeconds(step.pick(List.of(0, -1)));
+        cluster.assertRefused(
+                PayloadTooBig.class, () -> host.propose(group, new byte[Limits.MAX_PAYLOAD_BYTES + 1], TIMEOUT));
+        cluster.assertRefused(DeadlineExceeded.class, () -> host.propose(group, new byte[HEADER_BYTES], expired));
+        cluster.assertRefused(DeadlineExceeded.class, () -> host.read(group, QUERY, expired));
+        cluster.assertRefused(LookupFailed.class, () -> host.read(group, "unknown", TIMEOUT));
+        cluster.assertRefused(LookupFailed.class, () -> host.staleRead(group, "unknown"));
+        StateMachineFactory factory = cluster.machines(step.group, caller).factory();
+        assertThatThrownBy(() -> host.startReplica(group, factory)).isInstanceOf(InvalidRequest.class);
+        assertThatThrownBy(() -> host.startReplica(UNKNOWN_GROUP, factory)).isInstanceOf(InvalidRequest.class);
+        assertThatThrownBy(() -> host.setAddresses(Map.of("h9", "no port"))).isInstanceOf(InvalidRequest.class);
+    }
+
+    private static void unknownGroup(Step step) {
+        NodeHost host = step.on(step.proposer(), "calls for an unknown group");
+        assertNoReplica(step.cluster, host, UNKNOWN_GROUP);
+        step.cluster.assertRefused(
+                UnknownGroup.class, () -> host.propose(UNKNOWN_GROUP, new byte[HEADER_BYTES], TIMEOUT));
+        step.cluster.assertRefused(UnknownGroup.class, () -> host.stopReplica(UNKNOWN_GROUP));
+        step.cluster.assertRefused(UnknownGroup.class, () -> host.resume(UNKNOWN_GROUP));
+        step.cluster.assertRefused(UnknownGroup.class, () -> host.leader(UNKNOWN_GROUP));
+        step.cluster.assertRefused(UnknownGroup.class, () -> host.info(UNKNOWN_GROUP));
+    }
+
+    private static void assertNoReplica(Cluster cluster, NodeHost host, long group) {
+        cluster.assertRefused(UnknownGroup.class, () -> host.read(group, QUERY, TIMEOUT));
+        cluster.assertRefused(UnknownGroup.class, () -> host.staleRead(group, QUERY));
+        cluster.assertRefused(
+                UnknownGroup.class,
+                () -> host.propose(
+                        group, new UnsafeBuffer(new byte[HEADER_BYTES]), 0, HEADER_BYTES, TIMEOUT, Routing.LOCAL_ONLY));
+        cluster.assertRefused(UnknownGroup.class, () -> host.ready(group, TIMEOUT));
+        cluster.assertRefused(UnknownGroup.class, () -> host.snapshot(group, TIMEOUT));
+        cluster.assertRefused(
+                UnknownGroup.class, () -> host.exportSnapshot(group, Path.of("target", "never-exported")));
+        cluster.assertRefused(UnknownGroup.class, () -> host.membership(group, TIMEOUT));
+        cluster.assertRefused(UnknownGroup.class, () -> host.addMember(group, "h1", "", TIMEOUT));
+        cluster.assertRefused(UnknownGroup.class, () -> host.removeMember(group, "h1", TIMEOUT));
+        cluster.assertRefused(UnknownGroup.class, () -> host.transferLeadership(group, 1, TIMEOUT));
+    }
+
+    private static <T extends @Nullable Object> void assertInvalid(Step step, Supplier<T> call) {
+        step.cluster.assertRefused(InvalidRequest.class, call);
+    }
+}
