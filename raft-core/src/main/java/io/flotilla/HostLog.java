@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /** Writes what changes on a host into its log: once a second at most, and one line for all groups to which the same happened. By the monitor's thread alone. */
 final class HostLog implements HostListener {
-    private static final Logger LOG = LoggerFactory.getLogger(NodeHost.class);
+    private static final Logger LOG = LoggerFactory.getLogger("io.flotilla.NodeHost");
     private static final long EVERY_NS = TimeUnit.SECONDS.toNanos(1);
     /** Elections and restarts take less, and are worth no line. */
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(3);

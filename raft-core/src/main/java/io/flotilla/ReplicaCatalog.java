@@ -9,6 +9,7 @@ import io.flotilla.codec.StoredRecord.SettingsRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.HostIdentity;
+import io.flotilla.engine.RecordKeys;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
@@ -73,17 +74,17 @@ final class ReplicaCatalog {
         this.store = store;
         Map<String, byte[]> records = store.records();
         records.forEach((key, bytes) -> {
-            if (HostIdentity.isGroupKey(key)) {
+            if (RecordKeys.isGroupKey(key)) {
                 GroupRecord read = HostIdentity.decode(key, bytes, GroupRecord.class);
                 Membership shared = initial(read.founding()).get(0).membership();
                 Entry entry = new Entry(
                         new GroupRecord(read.groupId(), read.replicaId(), read.groupUid(), read.kindCode(), shared));
                 load(entry, records);
                 entries.put(read.groupId(), entry);
-            } else if (HostIdentity.isRemovedKey(key)) {
+            } else if (RecordKeys.isRemovedKey(key)) {
                 RemovedRecord tombstone = HostIdentity.decode(key, bytes, RemovedRecord.class);
                 removed.put(tombstone.groupId(), tombstone.replicaId());
-            } else if (HostIdentity.isReplicaKey(key)) {
+            } else if (RecordKeys.isReplicaKey(key)) {
                 HostIdentity.decode(key, bytes, StoredRecord.class); // reports corruption even if the replica is gone
             }
         });
@@ -98,10 +99,10 @@ final class ReplicaCatalog {
 
     private static void load(Entry entry, Map<String, byte[]> records) {
         long groupId = entry.group.groupId();
-        entry.snapshot = read(records, HostIdentity.snapshotKey(groupId), SnapshotRecord.class);
-        QuarantineRecord quarantine = read(records, HostIdentity.quarantineKey(groupId), QuarantineRecord.class);
+        entry.snapshot = read(records, RecordKeys.snapshotKey(groupId), SnapshotRecord.class);
+        QuarantineRecord quarantine = read(records, RecordKeys.quarantineKey(groupId), QuarantineRecord.class);
         entry.quarantine = quarantine == null ? null : quarantine.reason();
-        SettingsRecord settings = read(records, HostIdentity.settingsKey(groupId), SettingsRecord.class);
+        SettingsRecord settings = read(records, RecordKeys.settingsKey(groupId), SettingsRecord.class);
         if (settings != null && settings.config().replicaId() == entry.group.replicaId()) {
             entry.settings = settings.config();
         }
@@ -124,7 +125,7 @@ final class ReplicaCatalog {
 
     /** The recorded memberships that agree with the log; empty if the group still has its initial membership. */
     static List<MembershipEntry> recordedMemberships(GroupRecord group, RecoveredLog log, Map<String, byte[]> records) {
-        MembershipsRecord record = read(records, HostIdentity.membershipsKey(group.groupId()), MembershipsRecord.class);
+        MembershipsRecord record = read(records, RecordKeys.membershipsKey(group.groupId()), MembershipsRecord.class);
         if (record == null) {
             return hasJoined(group) ? List.of(new MembershipEntry(0, 0, group.founding())) : List.of();
         }
@@ -184,7 +185,7 @@ final class ReplicaCatalog {
         }
         StoredReplica stored;
         try {
-            stored = store.recover(entry.key(), HostIdentity.replicaKeys(entry.group.groupId()));
+            stored = store.recover(entry.key(), RecordKeys.replicaKeys(entry.group.groupId()));
         } catch (LogDbException e) {
             throw unavailable(failed + ", and its log cannot be read again: " + e.getMessage(), e);
         }

@@ -5,8 +5,8 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Control;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.GroupEvents;
-import io.flotilla.engine.HostIdentity;
 import io.flotilla.engine.Invitation;
+import io.flotilla.engine.RecordKeys;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
@@ -289,7 +289,7 @@ final class ReplicaLifecycle implements GroupEvents {
         if (replicas.get(groupId) == null && entry == null) {
             throw new FlotillaException.UnknownGroup(groupId);
         }
-        return engine.saveRecord(groupId, new RecordWrite(HostIdentity.quarantineKey(groupId), null))
+        return engine.saveRecord(groupId, new RecordWrite(RecordKeys.quarantineKey(groupId), null))
                 .thenRun(() -> {
                     synchronized (lock) {
                         Slot slot = slots.get(groupId);

@@ -10,8 +10,8 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Control;
 import io.flotilla.engine.Engine;
-import io.flotilla.engine.HostIdentity;
 import io.flotilla.engine.Invitation;
+import io.flotilla.engine.RecordKeys;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
@@ -283,11 +283,11 @@ final class ReplicaStarter {
         long groupId = entry.group.groupId();
         List<RecordWrite> records = new ArrayList<>();
         if (firstWrite != null) {
-            records.add(new RecordWrite(HostIdentity.groupKey(groupId), RecordCodec.encode(entry.group)));
+            records.add(new RecordWrite(RecordKeys.groupKey(groupId), RecordCodec.encode(entry.group)));
         }
         if (!handle.config().equals(entry.settings)) {
             records.add(new RecordWrite(
-                    HostIdentity.settingsKey(groupId),
+                    RecordKeys.settingsKey(groupId),
                     RecordCodec.encode(new StoredRecord.SettingsRecord(handle.config()))));
         }
         SnapshotRecord snapshot = entry.snapshot;
@@ -305,7 +305,7 @@ final class ReplicaStarter {
     }
 
     private static RecordWrite write(SnapshotRecord snapshot) {
-        return new RecordWrite(HostIdentity.snapshotKey(snapshot.groupId()), RecordCodec.encode(snapshot));
+        return new RecordWrite(RecordKeys.snapshotKey(snapshot.groupId()), RecordCodec.encode(snapshot));
     }
 
     private List<String> otherHosts(Membership initial) {

@@ -14,6 +14,7 @@ import io.flotilla.engine.Engine;
 import io.flotilla.engine.FileDirectoryGuard;
 import io.flotilla.engine.HostIdentity;
 import io.flotilla.engine.JvmFlags;
+import io.flotilla.engine.RecordKeys;
 import io.flotilla.engine.SplitMixRandom;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
@@ -120,7 +121,7 @@ public final class StoppedHost implements AutoCloseable {
         requireOpen();
         List<RepairPlan> plans = new ArrayList<>();
         for (String key : records.keySet()) {
-            if (HostIdentity.isGroupKey(key)) {
+            if (RecordKeys.isGroupKey(key)) {
                 plans.add(plan(record(key, GroupRecord.class)));
             }
         }
@@ -161,7 +162,7 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     private @Nullable String obstacle(RecoveredLog log, Membership before) {
-        String quarantine = HostIdentity.quarantineKey(log.key().groupId());
+        String quarantine = RecordKeys.quarantineKey(log.key().groupId());
         if (records.containsKey(quarantine)) {
             return "its replica here is quarantined: "
                     + record(quarantine, QuarantineRecord.class).reason();
@@ -219,7 +220,7 @@ public final class StoppedHost implements AutoCloseable {
         batch.writes().add(new LogWrite(log.key(), group.groupUid(), writeId, hardState, index, List.of(entry), 0));
         put(
                 batch,
-                HostIdentity.membershipsKey(group.groupId()),
+                RecordKeys.membershipsKey(group.groupId()),
                 new MembershipsRecord(group.groupId(), group.groupUid(), memberships));
         save(batch);
         TermRuns terms = log.terms().copy();
@@ -240,10 +241,10 @@ public final class StoppedHost implements AutoCloseable {
         WriteBatch batch = new WriteBatch();
         batch.remove(new ReplicaKey(groupId, group.replicaId()));
         // The next start deletes the snapshot files that no record names.
-        for (String key : HostIdentity.replicaKeys(groupId)) {
+        for (String key : RecordKeys.replicaKeys(groupId)) {
             batch.records().add(new RecordWrite(key, null));
         }
-        put(batch, HostIdentity.removedKey(groupId), new RemovedRecord(groupId, group.replicaId(), group.groupUid()));
+        put(batch, RecordKeys.removedKey(groupId), new RemovedRecord(groupId, group.replicaId(), group.groupUid()));
         save(batch);
         logs.remove(new ReplicaKey(groupId, group.replicaId()));
     }
@@ -278,9 +279,9 @@ public final class StoppedHost implements AutoCloseable {
         LogStart start = new LogStart(snapshot.index(), snapshot.term());
         WriteBatch batch = new WriteBatch();
         batch.writes().add(new LogWrite(key, snapshot.groupUid(), 1, hardState, snapshot.index(), List.of(), 0, start));
-        put(batch, HostIdentity.groupKey(groupId), imported.group());
-        put(batch, HostIdentity.snapshotKey(groupId), snapshot);
-        put(batch, HostIdentity.settingsKey(groupId), new StoredRecord.SettingsRecord(founding.withoutFounders()));
+        put(batch, RecordKeys.groupKey(groupId), imported.group());
+        put(batch, RecordKeys.snapshotKey(groupId), snapshot);
+        put(batch, RecordKeys.settingsKey(groupId), new StoredRecord.SettingsRecord(founding.withoutFounders()));
         identity();
         save(batch);
         TermRuns terms = new TermRuns(start.index(), start.term());
@@ -289,11 +290,11 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     private void requireNone(long groupId, long replicaId) {
-        if (records.containsKey(HostIdentity.groupKey(groupId))) {
+        if (records.containsKey(RecordKeys.groupKey(groupId))) {
             throw new FlotillaException.InvalidRequest("group " + groupId + " has a replica on this host already, "
                     + groupRecord(groupId).replicaId() + "; discard it first if its data are not needed");
         }
-        String removed = HostIdentity.removedKey(groupId);
+        String removed = RecordKeys.removedKey(groupId);
         if (records.containsKey(removed) && record(removed, RemovedRecord.class).replicaId() >= replicaId) {
             throw new FlotillaException.InvalidRequest("group " + groupId + " had replica "
                     + record(removed, RemovedRecord.class).replicaId()
@@ -305,7 +306,7 @@ public final class StoppedHost implements AutoCloseable {
 
     private GroupRecord groupRecord(long groupId) {
         requireOpen();
-        String key = HostIdentity.groupKey(groupId);
+        String key = RecordKeys.groupKey(groupId);
         if (!records.containsKey(key)) {
             throw new FlotillaException.UnknownGroup(groupId);
         }

@@ -52,7 +52,7 @@ final class Elsewhere {
         }
     }
 
-    private final EngineContext context;
+    private final Peers peers;
     private final ProposalLimit limit;
     private final Groups groups;
     private final Timers timers;
@@ -65,15 +65,16 @@ final class Elsewhere {
 
     /** @param place gets proposals whose group has a replica here meanwhile */
     Elsewhere(
-            EngineContext context,
+            Peers peers,
+            ProposalLimit limit,
             Groups groups,
             Timers timers,
             Outbound outbound,
             Forwarding forwarding,
             UserCode userCode,
             Consumer<Request> place) {
-        this.context = context;
-        this.limit = context.distantProposals();
+        this.peers = peers;
+        this.limit = limit;
         this.groups = groups;
         this.timers = timers;
         this.outbound = outbound;
@@ -155,9 +156,9 @@ final class Elsewhere {
         if (search.exists || search.silent.isEmpty()) {
             search.silent.clear();
             Map<String, Transport.ConnectionInfo> connections =
-                    context.transport().connections();
+                    peers.transport().connections();
             search.isPartial = !connections.values().stream().allMatch(Elsewhere::isConnected);
-            for (String host : context.pins().guides()) {
+            for (String host : peers.pins().guides()) {
                 if (isConnected(connections.get(host))) {
                     search.silent.add(host);
                 }
@@ -193,9 +194,9 @@ final class Elsewhere {
     /** False while nobody leads, or a host that has not pinned this one's store yet and would drop what it is sent. One that is not connected is soon said to be. */
     private boolean takesProposals(String leaderHost) {
         return !leaderHost.isEmpty()
-                && !context.pins().isOwn(leaderHost)
-                && (context.pins().missing(List.of(leaderHost)).isEmpty()
-                        || !isConnected(context.transport().connections().get(leaderHost)));
+                && !peers.pins().isOwn(leaderHost)
+                && (peers.pins().missing(List.of(leaderHost)).isEmpty()
+                        || !isConnected(peers.transport().connections().get(leaderHost)));
     }
 
     private void endRound(long groupId, Search search) {

@@ -115,7 +115,7 @@ public final class Engine {
         this.pins = HostIdentity.readPins(store.records(), identity);
         long processIncarnation = random.nextLong();
         this.stores = new StoreWatch(this, transport, identity, store.records(), processIncarnation, clock.nanoTime());
-        this.logWriter = new LogWriter(store, clock, workers, stores);
+        this.logWriter = new LogWriter(store, clock, this::reportAll, stores);
         this.logReader = new LogReader(store);
         EngineConfig engine = config.engine();
         this.memory = new MemoryBudget(engine.maxBytesInMemory());
@@ -371,7 +371,7 @@ public final class Engine {
             return;
         }
         byte[] record = RecordCodec.encode(new StoredRecord.PinRecord(hostId, incarnation));
-        saveRecord(new WriteBatch.RecordWrite(HostIdentity.pinKey(hostId), record), () -> {
+        saveRecord(new WriteBatch.RecordWrite(RecordKeys.pinKey(hostId), record), () -> {
             pins.durable(hostId, incarnation);
             worker(0).report(new Report.Connected(hostId));
         });
@@ -383,7 +383,7 @@ public final class Engine {
             return;
         }
         byte[] record = RecordCodec.encode(new StoredRecord.PinnedByRecord(hostId, incarnation));
-        saveRecord(new WriteBatch.RecordWrite(HostIdentity.pinnedByKey(hostId), record), () -> {
+        saveRecord(new WriteBatch.RecordWrite(RecordKeys.pinnedByKey(hostId), record), () -> {
             pins.pinnedByDurable(hostId, incarnation);
             reportAll(new Report.PinsChanged());
         });

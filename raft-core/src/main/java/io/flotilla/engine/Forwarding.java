@@ -28,14 +28,20 @@ import org.agrona.collections.LongArrayList;
  * become requests here, whose results go back. Owned by the step worker.
  */
 final class Forwarding {
+    /** Serves a peer's request for a snapshot chunk. */
+    @FunctionalInterface
+    interface ChunkHandler {
+        void accept(HostRequest.SnapshotPart part, String toHost, Replica replica);
+    }
+
     private final Groups groups;
     private final Timers timers;
     private final Inbox inbox;
     private final Outbound outbound;
     private final UserCode userCode;
     private final Forwards forwards;
-    private final EngineContext context;
-    private final Uploads uploads;
+    private final Peers peers;
+    private final ChunkHandler chunks;
     private final Consumer<Request> place;
     private final BiPredicate<Request, FlotillaException> holdBack;
 
@@ -50,8 +56,8 @@ final class Forwarding {
             Outbound outbound,
             UserCode userCode,
             Forwards forwards,
-            EngineContext context,
-            Uploads uploads,
+            Peers peers,
+            ChunkHandler chunks,
             Consumer<Request> place,
             BiPredicate<Request, FlotillaException> holdBack) {
         this.groups = groups;
@@ -60,8 +66,8 @@ final class Forwarding {
         this.outbound = outbound;
         this.userCode = userCode;
         this.forwards = forwards;
-        this.context = context;
-        this.uploads = uploads;
+        this.peers = peers;
+        this.chunks = chunks;
         this.place = place;
         this.holdBack = holdBack;
     }
@@ -148,11 +154,6 @@ final class Forwarding {
         }
     }
 
-    /** The snapshots that other hosts fetch. */
-    Uploads uploads() {
-        return uploads;
-    }
-
     /** Requests that wait for an answer. */
     int count() {
         return forwards.count();
@@ -176,7 +177,7 @@ final class Forwarding {
         } else if (request instanceof HostRequest.Transfer transfer) {
             accept(transfer, fromHost);
         } else if (request instanceof HostRequest.SnapshotPart part) {
-            uploads.accept(part, fromHost, replica);
+            chunks.accept(part, fromHost, replica);
         } else if (request instanceof HostRequest.SnapshotWanted wanted && replica.failure() == null) {
             replica.onSnapshotWanted(wanted, fromHost);
             groups.touch(replica);
@@ -188,9 +189,9 @@ final class Forwarding {
     }
 
     private void accept(HostRequest.Reconfigure change, Replica replica) {
-        KnownStores stores = context.stores();
+        KnownStores stores = peers.stores();
         if ((!change.isConditional() || change.expectedIndex() == replica.raft().membershipIndex())
-                && context.olderHost(change.target().keySet()) == null
+                && peers.olderHost(change.target().keySet()) == null
                 && MembershipTargets.problem(replica.raft().membership(), change.target(), stores) == null) {
             groups.input(replica, new LocalInput.Reconfigure(change.target(), stores));
         }

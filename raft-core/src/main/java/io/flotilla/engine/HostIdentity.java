@@ -9,7 +9,6 @@ import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.WriteBatch;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import org.slf4j.Logger;
@@ -29,93 +28,6 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
     private static final Logger LOG = LoggerFactory.getLogger(HostIdentity.class);
     private static final String HOST_KEY = "host";
     private static final String ADDRESS_KEY = "address";
-    private static final String PIN_PREFIX = "pin/";
-    private static final String PINNED_BY_PREFIX = "pinned-by/";
-    private static final String GROUP_PREFIX = "group/";
-    private static final String QUARANTINE_PREFIX = "quarantine/";
-    private static final String MEMBERSHIPS_PREFIX = "members/";
-    private static final String REMOVED_PREFIX = "removed/";
-    private static final String SNAPSHOT_PREFIX = "snapshot/";
-    private static final String SETTINGS_PREFIX = "settings/";
-
-    /** Key of the pin of another host's store. */
-    static String pinKey(String hostId) {
-        return PIN_PREFIX + hostId;
-    }
-
-    /** Key of the note that another host has pinned our store. */
-    static String pinnedByKey(String hostId) {
-        return PINNED_BY_PREFIX + hostId;
-    }
-
-    /** Key of a replica's record. */
-    public static String groupKey(long groupId) {
-        return GROUP_PREFIX + groupId;
-    }
-
-    /** Key of the note that a replica is quarantined. */
-    public static String quarantineKey(long groupId) {
-        return QUARANTINE_PREFIX + groupId;
-    }
-
-    /** True for keys of such notes. */
-    public static boolean isQuarantineKey(String key) {
-        return key.startsWith(QUARANTINE_PREFIX);
-    }
-
-    /** Key of the record of a group's memberships. */
-    public static String membershipsKey(long groupId) {
-        return MEMBERSHIPS_PREFIX + groupId;
-    }
-
-    /** Key of the note that a group has removed its replica here. */
-    public static String removedKey(long groupId) {
-        return REMOVED_PREFIX + groupId;
-    }
-
-    /** True for keys of such notes. */
-    public static boolean isRemovedKey(String key) {
-        return key.startsWith(REMOVED_PREFIX);
-    }
-
-    /** Key of the record of a group's newest snapshot. */
-    public static String snapshotKey(long groupId) {
-        return SNAPSHOT_PREFIX + groupId;
-    }
-
-    /** True for keys of such records. */
-    public static boolean isMembershipsKey(String key) {
-        return key.startsWith(MEMBERSHIPS_PREFIX);
-    }
-
-    public static boolean isSnapshotKey(String key) {
-        return key.startsWith(SNAPSHOT_PREFIX);
-    }
-
-    /** True for keys of replicas' records. */
-    public static boolean isGroupKey(String key) {
-        return key.startsWith(GROUP_PREFIX);
-    }
-
-    /** Key of a replica's settings. */
-    public static String settingsKey(long groupId) {
-        return SETTINGS_PREFIX + groupId;
-    }
-
-    /** Whether this is one of the {@link #replicaKeys} of some group. */
-    public static boolean isReplicaKey(String key) {
-        return replicaKeys(0).contains(key.substring(0, key.indexOf('/') + 1) + 0);
-    }
-
-    /** Keys of all records that are deleted together with a replica. */
-    public static List<String> replicaKeys(long groupId) {
-        return List.of(
-                groupKey(groupId),
-                membershipsKey(groupId),
-                snapshotKey(groupId),
-                quarantineKey(groupId),
-                settingsKey(groupId));
-    }
 
     /**
      * Reads the identity from a store, or makes it when the store is new (blocks for one commit). Refuses a store that
@@ -201,10 +113,10 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
     static Pins readPins(SortedMap<String, byte[]> records, HostIdentity identity) {
         Pins pins = new Pins(identity.hostId(), identity.storeIncarnation());
         for (Map.Entry<String, byte[]> entry : records.entrySet()) {
-            if (entry.getKey().startsWith(PIN_PREFIX)) {
+            if (entry.getKey().startsWith(RecordKeys.PIN_PREFIX)) {
                 StoredRecord.PinRecord pin = decode(entry.getKey(), entry.getValue(), StoredRecord.PinRecord.class);
                 pins.durable(pin.hostId(), pin.storeIncarnation());
-            } else if (entry.getKey().startsWith(PINNED_BY_PREFIX)) {
+            } else if (entry.getKey().startsWith(RecordKeys.PINNED_BY_PREFIX)) {
                 StoredRecord.PinnedByRecord by =
                         decode(entry.getKey(), entry.getValue(), StoredRecord.PinnedByRecord.class);
                 pins.pinnedByDurable(by.hostId(), by.storeIncarnation());

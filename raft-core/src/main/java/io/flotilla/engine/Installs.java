@@ -75,7 +75,8 @@ final class Installs {
         }
     }
 
-    private final EngineContext context;
+    private final Transfers transfers;
+    private final GroupEvents events;
     private final Groups groups;
     private final PendingWrites writes;
     private final ReplicaServices services;
@@ -86,14 +87,16 @@ final class Installs {
 
     /** @param place gets the requests that wait until the replica can serve */
     Installs(
-            EngineContext context,
+            Transfers transfers,
+            GroupEvents events,
             Groups groups,
             PendingWrites writes,
             ReplicaServices services,
             Saves saves,
             Caretakers caretakers,
             Consumer<Request> place) {
-        this.context = context;
+        this.transfers = transfers;
+        this.events = events;
         this.groups = groups;
         this.writes = writes;
         this.services = services;
@@ -158,8 +161,8 @@ final class Installs {
                 0,
                 new LogStart(header.index(), header.term())));
         services.recordMemberships(key.groupId(), header.groupUid(), memberships);
-        writes.add(new WriteBatch.RecordWrite(
-                HostIdentity.snapshotKey(key.groupId()), RecordCodec.encode(install.record)));
+        writes.add(
+                new WriteBatch.RecordWrite(RecordKeys.snapshotKey(key.groupId()), RecordCodec.encode(install.record)));
         TermRuns terms = new TermRuns(header.index(), header.term());
         InitialState next = new InitialState(hardState, terms, writeId, memberships, header.index());
         writes.whenDurable(() -> onReplaced(install, next));
@@ -184,7 +187,7 @@ final class Installs {
     }
 
     private void recover(Install install, InitialState next) {
-        install.failed = !context.transfers().recover(new Recovery(install.replica.handle(), next, context.events()));
+        install.failed = !transfers.recover(new Recovery(install.replica.handle(), next, events));
     }
 
     /** A state machine makes itself from a snapshot. */

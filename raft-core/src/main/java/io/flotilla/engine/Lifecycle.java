@@ -18,6 +18,7 @@ import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.request.Request;
+import io.flotilla.spi.RandomSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -50,7 +51,10 @@ final class Lifecycle {
     /** A replica that is gone from its group, whose last work on other threads is still under way. */
     private record Stopping(Replica replica, Control.Stop stop) {}
 
-    private final EngineContext context;
+    /** The host-wide parts that starting a replica needs. */
+    record Host(EngineConfig config, RandomSource random, Pins pins, Transfers transfers, GroupEvents events) {}
+
+    private final Host host;
     private final Timers timers;
     private final Groups groups;
     private final PendingWrites writes;
@@ -75,7 +79,7 @@ final class Lifecycle {
     private @Nullable String fenced;
 
     Lifecycle(
-            EngineContext context,
+            Host host,
             Timers timers,
             Groups groups,
             PendingWrites writes,
@@ -83,13 +87,14 @@ final class Lifecycle {
             Saves saves,
             RaftObserver observer,
             Consumer<Request> place) {
-        this.context = context;
+        this.host = host;
         this.timers = timers;
         this.groups = groups;
         this.writes = writes;
         this.services = services;
         this.observer = observer;
-        this.installs = new Installs(context, groups, writes, services, saves, this::startCaretaker, place);
+        this.installs = new Installs(
+                host.transfers(), host.events(), groups, writes, services, saves, this::startCaretaker, place);
     }
 
     /** The start that has not led to a replica yet, or never will; null if there is none of that group. */
@@ -121,13 +126,13 @@ final class Lifecycle {
     void onStranger(Message message, String fromHost, long fromStore) {
         if (!expected.isEmpty()
                 && message instanceof Message.Invite invite
-                && context.pins().isOwn(invite.store())
+                && host.pins().isOwn(invite.store())
                 && fenced == null
                 && expected.contains(message.groupId())
                 && invited.add(message.groupId())) {
             Invitation invitation = new Invitation(
                     message.groupId(), message.groupUid(), message.to(), message.from(), fromHost, fromStore);
-            if (!context.transfers().recover(() -> context.events().onInvited(invitation))) {
+            if (!host.transfers().recover(() -> host.events().onInvited(invitation))) {
                 invited.remove(message.groupId()); // the leader repeats its invitation
             }
         }
@@ -165,7 +170,7 @@ final class Lifecycle {
     }
 
     private void admit(Control.Start start) {
-        List<String> missing = context.pins().missing(start.waitFor());
+        List<String> missing = host.pins().missing(start.waitFor());
         if (missing.isEmpty()) {
             run(start);
             return;
@@ -205,8 +210,7 @@ final class Lifecycle {
     /** Null, and said so, if it is to begin with what contradicts itself. */
     private @Nullable RaftNode protocol(ReplicaHandle handle, InitialState from, boolean mayCampaign) {
         try {
-            return new RaftNode(
-                    raftConfig(handle, mayCampaign), from, context.random(), observer, timers.protocolNowNs());
+            return new RaftNode(raftConfig(handle, mayCampaign), from, host.random(), observer, timers.protocolNowNs());
         } catch (ProtocolError e) {
             LOG.error("{} cannot start", handle.key(), e);
             handle.publishRole("failed", "failed: " + e.getMessage());
@@ -215,7 +219,7 @@ final class Lifecycle {
     }
 
     private Replica replica(ReplicaHandle handle, RaftNode raft) {
-        return new Replica(handle, raft, services, batcher, context.random().nextLong() >>> READ_ID_ROOM_BITS);
+        return new Replica(handle, raft, services, batcher, host.random().nextLong() >>> READ_ID_ROOM_BITS);
     }
 
     private void add(Replica replica) {
@@ -226,7 +230,7 @@ final class Lifecycle {
 
     private RaftConfig raftConfig(ReplicaHandle handle, boolean mayCampaign) {
         GroupConfig group = handle.config();
-        EngineConfig engine = context.config();
+        EngineConfig engine = host.config();
         return new RaftConfig(
                 new ReplicaKey(group.groupId(), group.replicaId()),
                 handle.groupUid(),

@@ -9,6 +9,7 @@ import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,11 +45,11 @@ final class LogWriter implements EngineAgent {
     }
 
     /** A batch and who is told when it is durable. */
-    private record Entry(WriteTask task, StepWorker owner) {}
+    private record Entry(WriteTask task, Inbox owner) {}
 
     private final LogDb store;
     private final Clock clock;
-    private final List<StepWorker> workers;
+    private final Consumer<Report> allWorkers;
     private final Companion companion;
     /** Bounded by what the step workers keep under way: a fixed number of batches each. */
     private final ManyToOneConcurrentLinkedQueue<Entry> inbox = new ManyToOneConcurrentLinkedQueue<>();
@@ -62,11 +63,11 @@ final class LogWriter implements EngineAgent {
     private volatile long savingSinceNs;
     private AgentRunner.@Nullable Running running;
 
-    /** @param workers filled before the writer is started */
-    LogWriter(LogDb store, Clock clock, List<StepWorker> workers, Companion companion) {
+    /** @param allWorkers sends an event to every step worker */
+    LogWriter(LogDb store, Clock clock, Consumer<Report> allWorkers, Companion companion) {
         this.store = store;
         this.clock = clock;
-        this.workers = workers;
+        this.allWorkers = allWorkers;
         this.companion = companion;
     }
 
@@ -75,7 +76,7 @@ final class LogWriter implements EngineAgent {
     }
 
     /** Hands over a batch. By step workers. */
-    void submit(WriteTask task, StepWorker owner) {
+    void submit(WriteTask task, Inbox owner) {
         inbox.add(new Entry(task, owner));
         AgentRunner.Running handle = running;
         if (handle != null) {
@@ -166,9 +167,7 @@ final class LogWriter implements EngineAgent {
         LOG.error("log store is fenced: nothing is acknowledged from here any more", e);
         taken.clear();
         merged.clear();
-        for (StepWorker worker : workers) {
-            worker.report(new Report.Fenced("the log store failed: " + e.getMessage()));
-        }
+        allWorkers.accept(new Report.Fenced("the log store failed: " + e.getMessage()));
     }
 
     private int discard() {

@@ -2,6 +2,7 @@ package io.flotilla.engine;
 
 import io.flotilla.codec.HostMessage;
 import io.flotilla.replica.Replica;
+import io.flotilla.spi.Transport;
 import java.util.TreeSet;
 
 /**
@@ -11,7 +12,7 @@ import java.util.TreeSet;
 final class Orphans {
     private static final long PERIOD_NS = 5_000_000_000L;
 
-    private final EngineContext context;
+    private final Transport transport;
     private final Groups groups;
     private final Outbound outbound;
     /** Groups without a leader at the last look. */
@@ -19,11 +20,11 @@ final class Orphans {
 
     private long nextNs;
 
-    Orphans(EngineContext context, Groups groups, Outbound outbound) {
-        this.context = context;
+    Orphans(Transport transport, Groups groups, Outbound outbound, long nowNs) {
+        this.transport = transport;
         this.groups = groups;
         this.outbound = outbound;
-        this.nextNs = context.clock().nanoTime() + PERIOD_NS;
+        this.nextNs = nowNs + PERIOD_NS;
     }
 
     /** Called about once a second. */
@@ -45,7 +46,7 @@ final class Orphans {
     private void ask(Replica replica) {
         HostMessage question = new HostMessage.Orphan(
                 replica.key().groupId(), replica.groupUid(), replica.key().replicaId());
-        context.transport().connections().forEach((host, connection) -> {
+        transport.connections().forEach((host, connection) -> {
             if (connection.connected()) {
                 outbound.send(host, question);
             }

@@ -44,7 +44,7 @@ final class PendingWrites {
     }
 
     /** Ends a turn: hands the batch to the store unless enough are on their way, so that it goes on growing; true if it did. */
-    boolean submit(LogWriter writer, StepWorker owner, long nowNs) {
+    boolean submit(LogWriter writer, Inbox owner, long nowNs) {
         if (next.isEmpty() || !inFlight.hasRoom()) {
             return false;
         }

@@ -7,6 +7,7 @@ import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SaveTask;
 import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.WriteBatch;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -21,7 +22,8 @@ import org.slf4j.LoggerFactory;
 final class Saves {
     private static final Logger LOG = LoggerFactory.getLogger(Saves.class);
 
-    private final EngineContext context;
+    private final SaveThreads saveThreads;
+    private final SnapshotStorage snapshotStorage;
     private final Inbox inbox;
     private final Groups groups;
     private final PendingWrites writes;
@@ -29,8 +31,15 @@ final class Saves {
     /** Replicas that wait for a thread. */
     private final ArrayDeque<Replica> waiting = new ArrayDeque<>(1);
 
-    Saves(EngineContext context, Inbox inbox, Groups groups, PendingWrites writes, Counters counters) {
-        this.context = context;
+    Saves(
+            SaveThreads saveThreads,
+            SnapshotStorage snapshotStorage,
+            Inbox inbox,
+            Groups groups,
+            PendingWrites writes,
+            Counters counters) {
+        this.saveThreads = saveThreads;
+        this.snapshotStorage = snapshotStorage;
         this.inbox = inbox;
         this.groups = groups;
         this.writes = writes;
@@ -39,7 +48,7 @@ final class Saves {
 
     /** Takes a thread for the replica; false if none is free, and then the replica acts again when one may be. */
     boolean takeThread(Replica replica) {
-        if (context.saveThreads().take()) {
+        if (saveThreads.take()) {
             return true;
         }
         if (replica.listAsSaver(true)) {
@@ -49,7 +58,7 @@ final class Saves {
     }
 
     void begin(SaveTask task) {
-        context.saveThreads().run(new SaveWork(task, context.saveThreads(), inbox));
+        saveThreads.run(new SaveWork(task, saveThreads, inbox));
     }
 
     /** The state is captured: updates go on beside the rest. */
@@ -79,7 +88,7 @@ final class Saves {
                 task.length(),
                 task.checksum(),
                 false);
-        writes.add(new WriteBatch.RecordWrite(HostIdentity.snapshotKey(record.groupId()), RecordCodec.encode(record)));
+        writes.add(new WriteBatch.RecordWrite(RecordKeys.snapshotKey(record.groupId()), RecordCodec.encode(record)));
         writes.whenDurable(() -> onRecorded(work, record));
     }
 
@@ -108,15 +117,15 @@ final class Saves {
 
     /** Deletes a snapshot that no record names any more; if all threads are busy, the next start does it. */
     void delete(String obsolete) {
-        if (context.saveThreads().take()) {
-            deleteThen(obsolete, context.saveThreads()::give);
+        if (saveThreads.take()) {
+            deleteThen(obsolete, saveThreads::give);
         }
     }
 
     private void deleteThen(String obsolete, Runnable leaveThread) {
-        context.saveThreads().run(() -> {
+        saveThreads.run(() -> {
             try {
-                context.snapshotStorage().delete(obsolete);
+                snapshotStorage.delete(obsolete);
             } catch (IOException | RuntimeException e) {
                 LOG.warn("snapshot {} is left over until the next start: {}", obsolete, e.toString());
             }

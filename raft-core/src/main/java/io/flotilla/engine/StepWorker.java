@@ -38,7 +38,7 @@ import java.util.List;
  * What waits for the next turn is in the {@link Inbox}. What carries out a group's turn is {@link Replica#act}, and what that asks for goes through
  * {@link WorkerServices}; what the protocol decides is in {@code io.flotilla.raft.RaftNode}. How replicas come and go is in {@link Lifecycle}.
  */
-public final class StepWorker implements EngineAgent {
+public final class StepWorker implements EngineAgent, Timers.Tasks {
     private static final int FRAMES_PER_TURN = 256;
     private static final int REQUESTS_PER_TURN = 32_768;
 
@@ -71,20 +71,40 @@ public final class StepWorker implements EngineAgent {
         this.timers = new Timers(context.config(), context.clock().nanoTime());
         this.groups = new Groups(timers);
         this.outbound = new Outbound(context.transport());
-        this.userCode = new UserCode(context);
+        this.userCode = new UserCode(
+                context.completions(), context.applyPool(), context.config().applyWithStep());
         Forwards forwards = new Forwards(number, context.random().nextLong());
         this.uploads = new Uploads(context.transfers(), inbox, timers, groups);
         this.forwarding = new Forwarding(
-                groups, timers, inbox, outbound, userCode, forwards, context, uploads, this::place, this::holdBack);
-        this.saves = new Saves(context, inbox, groups, writes, counters);
+                groups,
+                timers,
+                inbox,
+                outbound,
+                userCode,
+                forwards,
+                context.peers(),
+                uploads::accept,
+                this::place,
+                this::holdBack);
+        this.saves = new Saves(context.saveThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
         this.services = new WorkerServices(
-                inbox, context, timers, groups, writes, outbound, forwarding, userCode, saves, this::holdBack);
-        this.lifecycle = new Lifecycle(context, timers, groups, writes, services, saves, counters, this::place);
+                inbox, context, timers, groups, writes, outbound, forwarding, userCode, saves, uploads, this::holdBack);
+        Lifecycle.Host host = new Lifecycle.Host(
+                context.config(), context.random(), context.pins(), context.transfers(), context.events());
+        this.lifecycle = new Lifecycle(host, timers, groups, writes, services, saves, counters, this::place);
         this.downloads = new Downloads(context.transfers(), inbox, timers, groups, forwarding, lifecycle.installs());
-        this.elsewhere = new Elsewhere(context, groups, timers, outbound, forwarding, userCode, this::place);
+        this.elsewhere = new Elsewhere(
+                context.peers(),
+                context.distantProposals(),
+                groups,
+                timers,
+                outbound,
+                forwarding,
+                userCode,
+                this::place);
         this.early = new EarlyRequests(lifecycle, groups, userCode, timers, elsewhere::adopt);
         this.others = new OtherGroups(groups, lifecycle, timers, outbound);
-        this.orphans = new Orphans(context, groups, outbound);
+        this.orphans = new Orphans(context.transport(), groups, outbound, timers.nowNs());
         this.records = new RecordWrites(writes, services);
         this.compaction = new Compaction(groups, timers, context.pins());
     }
@@ -205,7 +225,7 @@ public final class StepWorker implements EngineAgent {
             forwarding.onUnsent(outbound.unsent());
             outbound.forgetDropped();
         }
-        if (writes.submit(context.logWriter(), this, timers.protocolNowNs())) {
+        if (writes.submit(context.logWriter(), inbox, timers.protocolNowNs())) {
             counters.onWriteBatch();
         }
         userCode.retry();
@@ -397,8 +417,8 @@ public final class StepWorker implements EngineAgent {
 
     // ---- from time to time, by Timers -------------------------------------------------------------------------------
 
-    /** Looks at what callers wait for. */
-    void checkDeadlines() {
+    @Override
+    public void checkDeadlines() {
         long nowNs = timers.nowNs();
         groups.checkDeadlines(nowNs);
         early.retry(nowNs, this::place);
@@ -407,8 +427,8 @@ public final class StepWorker implements EngineAgent {
         uploads.sendDue();
     }
 
-    /** Looks for user code that hangs, and at what waits. */
-    void lookAround() {
+    @Override
+    public void lookAround() {
         context.applyPool().watch(timers.nowNs());
         context.readPool().watch(timers.nowNs());
         context.saveThreads().pool().watch(timers.nowNs());
@@ -433,13 +453,13 @@ public final class StepWorker implements EngineAgent {
         load.publish();
     }
 
-    /** How long the store has owed an answer to this worker, or to another of the host. */
-    long storeSilentNs() {
+    @Override
+    public long storeSilentNs() {
         return context.storeSilence().note(number, writes.silentNs(timers.protocolNowNs()));
     }
 
-    /** Lets logs forget what nobody needs. */
-    void compact() {
+    @Override
+    public void compact() {
         compaction.run();
     }
 

@@ -47,6 +47,21 @@ final class Timers {
 
     private static final long STALL_NS = 100_000_000L;
 
+    /** The periodic work of a step worker. */
+    interface Tasks {
+        /** Fails requests whose deadline has passed. */
+        void checkDeadlines();
+
+        /** Looks for stuck user code and publishes gauges, about once a second. */
+        void lookAround();
+
+        /** How long the log store has been stalled, in nanoseconds. */
+        long storeSilentNs();
+
+        /** Compacts logs. */
+        void compact();
+    }
+
     private final long heartbeatPeriodNs;
     private final DeadlineTimerWheel wheel;
     private final Long2ObjectHashMap<Replica> byTimer = new Long2ObjectHashMap<>();
@@ -116,7 +131,7 @@ final class Timers {
     }
 
     /** Fires what is due; how much that was. */
-    int run(StepWorker worker, Groups groups) {
+    int run(Tasks worker, Groups groups) {
         long now = protocolNowNs;
         int work = 0;
         if (now - heartbeatAtNs >= 0) {

@@ -1,6 +1,7 @@
 package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.replica.Completions;
 import io.flotilla.request.Request;
 import java.util.ArrayList;
 
@@ -9,18 +10,22 @@ import java.util.ArrayList;
  * the user asked for that. Owned by the worker, which keeps what the apply threads have no room for.
  */
 final class UserCode {
-    private final EngineContext context;
+    private final Completions completions;
+    private final ApplyPool applyPool;
+    private final boolean applyWithStep;
     private final ArrayList<Runnable> waiting = new ArrayList<>();
 
-    UserCode(EngineContext context) {
-        this.context = context;
+    UserCode(Completions completions, ApplyPool applyPool, boolean applyWithStep) {
+        this.completions = completions;
+        this.applyPool = applyPool;
+        this.applyWithStep = applyWithStep;
     }
 
     void run(Runnable work) {
-        if (context.completions().handOver(work)) {
+        if (completions.handOver(work)) {
             return;
         }
-        if (context.config().applyWithStep()) {
+        if (applyWithStep) {
             work.run();
         } else {
             runOnPool(work);
@@ -34,7 +39,7 @@ final class UserCode {
 
     /** Runs {@code work} on an apply thread. */
     void runOnPool(Runnable work) {
-        if (!waiting.isEmpty() || !context.applyPool().offer(work)) {
+        if (!waiting.isEmpty() || !applyPool.offer(work)) {
             waiting.add(work);
         }
     }
@@ -42,7 +47,7 @@ final class UserCode {
     /** Offers again what waits. */
     void retry() {
         if (!waiting.isEmpty()) {
-            waiting.removeIf(work -> context.applyPool().offer(work));
+            waiting.removeIf(work -> applyPool.offer(work));
         }
     }
 

@@ -44,6 +44,7 @@ final class WorkerServices implements ReplicaServices {
     private final Forwarding forwarding;
     private final UserCode userCode;
     private final Saves saves;
+    private final Uploads uploads;
     private final BiPredicate<Request, FlotillaException> holdBack;
     private final boolean applyWithStep;
 
@@ -61,6 +62,7 @@ final class WorkerServices implements ReplicaServices {
             Forwarding forwarding,
             UserCode userCode,
             Saves saves,
+            Uploads uploads,
             BiPredicate<Request, FlotillaException> holdBack) {
         this.inbox = inbox;
         this.context = context;
@@ -71,6 +73,7 @@ final class WorkerServices implements ReplicaServices {
         this.forwarding = forwarding;
         this.userCode = userCode;
         this.saves = saves;
+        this.uploads = uploads;
         this.holdBack = holdBack;
         this.applyWithStep = context.config().applyWithStep();
     }
@@ -89,7 +92,7 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void recordMemberships(long groupId, long groupUid, List<MembershipEntry> memberships) {
         byte[] record = RecordCodec.encode(new StoredRecord.MembershipsRecord(groupId, groupUid, memberships));
-        writes.add(new WriteBatch.RecordWrite(HostIdentity.membershipsKey(groupId), record));
+        writes.add(new WriteBatch.RecordWrite(RecordKeys.membershipsKey(groupId), record));
     }
 
     @Override
@@ -153,12 +156,12 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public KnownStores stores() {
-        return context.stores();
+        return context.peers().stores();
     }
 
     @Override
     public @Nullable String olderHost(Set<String> members) {
-        return context.olderHost(members);
+        return context.peers().olderHost(members);
     }
 
     @Override
@@ -179,7 +182,7 @@ final class WorkerServices implements ReplicaServices {
         LOG.error("{} takes no part any more: {}", key, reason, thrown.equals(traced) ? null : cause);
         traced = thrown;
         byte[] record = RecordCodec.encode(new StoredRecord.QuarantineRecord(key.groupId(), key.replicaId(), reason));
-        writes.add(new WriteBatch.RecordWrite(HostIdentity.quarantineKey(key.groupId()), record));
+        writes.add(new WriteBatch.RecordWrite(RecordKeys.quarantineKey(key.groupId()), record));
     }
 
     @Override
@@ -189,8 +192,8 @@ final class WorkerServices implements ReplicaServices {
                 RecordCodec.encode(new StoredRecord.RemovedRecord(key.groupId(), key.replicaId(), replica.groupUid()));
         // What was written before must not come after the end of the log.
         writes.afterAll(() -> {
-            writes.add(new WriteBatch.RecordWrite(HostIdentity.removedKey(key.groupId()), note));
-            HostIdentity.replicaKeys(key.groupId())
+            writes.add(new WriteBatch.RecordWrite(RecordKeys.removedKey(key.groupId()), note));
+            RecordKeys.replicaKeys(key.groupId())
                     .forEach(record -> writes.add(new WriteBatch.RecordWrite(record, null)));
             SnapshotRecord snapshot = replica.handle().snapshot();
             if (snapshot != null) {
@@ -218,17 +221,17 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public boolean isTakingOver(Replica replica, String toHost) {
-        return forwarding.uploads().isTakingOver(replica, toHost);
+        return uploads.isTakingOver(replica, toHost);
     }
 
     @Override
     public boolean mayOfferSnapshot(Replica replica, String toHost) {
-        return forwarding.uploads().mayOffer(replica, toHost);
+        return uploads.mayOffer(replica, toHost);
     }
 
     @Override
     public @Nullable SnapshotRecord begunSnapshot(Replica replica, String toHost) {
-        return forwarding.uploads().begun(replica, toHost);
+        return uploads.begun(replica, toHost);
     }
 
     @Override

@@ -11,7 +11,6 @@ import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.SeededRandom;
 import io.flotilla.testkit.SnapshotDisk;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.TreeMap;
 
 /** A step worker that nobody runs yet. */
@@ -22,7 +21,7 @@ final class StillWorker {
         Clock clock = () -> 1;
         SeededRandom random = new SeededRandom(1);
         LogWriter writer = new LogWriter(
-                new InMemoryDisk().factory().open(Path.of("in-memory")), clock, List.of(), LogWriter.Companion.NONE);
+                new InMemoryDisk().factory().open(Path.of("in-memory")), clock, event -> {}, LogWriter.Companion.NONE);
         ApplyPool pool = new ApplyPool("apply", 1, Long.MAX_VALUE, clock);
         return new StepWorker(
                 0,

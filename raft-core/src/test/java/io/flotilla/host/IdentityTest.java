@@ -11,7 +11,7 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.engine.HostIdentity;
+import io.flotilla.engine.RecordKeys;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
@@ -240,7 +240,7 @@ class IdentityTest {
         InMemoryDisk disk = new InMemoryDisk();
         new SoloHost(EngineConfig.DEFAULT, null, disk.factory()).close();
         WriteBatch damage = new WriteBatch();
-        damage.records().add(new WriteBatch.RecordWrite(HostIdentity.groupKey(1), new byte[] {1}));
+        damage.records().add(new WriteBatch.RecordWrite(RecordKeys.groupKey(1), new byte[] {1}));
         save(disk, damage);
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         assertThatThrownBy(() -> new SoloHost(EngineConfig.DEFAULT, null, disk.factory()))

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
-import io.flotilla.engine.HostIdentity;
+import io.flotilla.engine.RecordKeys;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
@@ -154,7 +154,7 @@ class KvNodeTest {
         try (LogDb store = LmdbLogDb.factory().open(directory.resolve("raft/log"))) {
             WriteBatch batch = new WriteBatch();
             byte[] note = RecordCodec.encode(new StoredRecord.QuarantineRecord(group, replica, "a test said so"));
-            batch.records().add(new WriteBatch.RecordWrite(HostIdentity.quarantineKey(group), note));
+            batch.records().add(new WriteBatch.RecordWrite(RecordKeys.quarantineKey(group), note));
             store.save(batch);
         }
     }
