@@ -35,10 +35,10 @@ import org.junit.jupiter.api.TestFactory;
  * The arrows inside raft-core, drawn as a table: a package sees the packages of its row and no others.
  *
  * <pre>
- *   NodeHost → engine → replica → { raft, rsm, request, snapshot } → spi, codec → model
+ *   NodeHost → host → engine → replica → { raft, rsm, request, snapshot } → spi, codec → model
  * </pre>
  *
- * <p>{@code io.flotilla} itself is two things: {@link NodeHost} and what it is made of, on top of everything, and the words that callers see (records, enums, interfaces, the
+ * <p>{@code io.flotilla} itself is two things: the entry points such as {@link NodeHost}, on top of everything, and the words that callers see (records, enums, interfaces, the
  * exception), which any package above the protocol may use. {@code config} holds settings and limits and sees only ports.
  */
 final class ArchitectureTest {
@@ -73,6 +73,22 @@ final class ArchitectureTest {
                             WORDS,
                             STATE_MACHINES)),
             Map.entry(
+                    "host",
+                    List.of(
+                            "model",
+                            "spi",
+                            "codec",
+                            "config",
+                            "client",
+                            "raft",
+                            "rsm",
+                            "request",
+                            "snapshot",
+                            "replica",
+                            "engine",
+                            WORDS,
+                            STATE_MACHINES)),
+            Map.entry(
                     "engine",
                     List.of(
                             "model",
@@ -87,6 +103,12 @@ final class ArchitectureTest {
                             "replica",
                             WORDS,
                             STATE_MACHINES))));
+
+    /** The layers of the engine, from the top. Each may use only the ones after it. */
+    private static final List<String> ENGINE_LAYERS = Stream.of(
+                    "", ".lifecycle", ".snapshot", ".routing", ".log", ".worker", ".identity", ".runtime")
+            .map(name -> BASE + ".engine" + name)
+            .toList();
 
     private static final JavaClasses CORE = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -118,6 +140,39 @@ final class ArchitectureTest {
             }
         }
         assertThat(packages).isNotEmpty().isSubsetOf(MAY_SEE.keySet());
+    }
+
+    @Test
+    void engineLayersUseOnlyLowerLayers() {
+        classes()
+                .that()
+                .resideInAPackage(BASE + ".engine..")
+                .should()
+                .resideInAnyPackage(ENGINE_LAYERS.toArray(String[]::new))
+                .check(CORE);
+        for (int i = 1; i < ENGINE_LAYERS.size(); i++) {
+            noClasses()
+                    .that()
+                    .resideInAPackage(ENGINE_LAYERS.get(i))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(ENGINE_LAYERS.subList(0, i).toArray(String[]::new))
+                    .check(CORE);
+        }
+    }
+
+    @Test
+    void rootPackageHoldsOnlyThePublicApi() {
+        classes()
+                .that()
+                .resideInAPackage(BASE)
+                .and()
+                .areTopLevelClasses()
+                .and()
+                .doNotHaveSimpleName("package-info")
+                .should()
+                .bePublic()
+                .check(CORE);
     }
 
     @Test

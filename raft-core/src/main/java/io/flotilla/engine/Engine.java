@@ -7,6 +7,24 @@ import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.log.LogReader;
+import io.flotilla.engine.log.LogWriter;
+import io.flotilla.engine.log.StoreStall;
+import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.engine.runtime.ThreadRunner;
+import io.flotilla.engine.runtime.Uninterruptible;
+import io.flotilla.engine.snapshot.SnapshotTransfers;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.Counters;
+import io.flotilla.engine.worker.Gauges;
+import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.MemoryBudget;
 import io.flotilla.replica.ProposalBatcher;
@@ -59,8 +77,8 @@ public final class Engine {
     private final LogDb store;
     private final Transport transport;
     private final HostIdentity identity;
-    private final Pins pins;
-    private final StoreWatch stores;
+    private final PeerIncarnations pins;
+    private final RollbackDetector stores;
     private final LogWriter logWriter;
     private final LogReader logReader;
     private final MemoryBudget memory;
@@ -69,7 +87,7 @@ public final class Engine {
     private final ApplyPool readPool;
     private final SaveThreads saveThreads;
     private final SnapshotStorage snapshots;
-    private final Transfers transfers;
+    private final SnapshotTransfers transfers;
     private final AgentRunner threads;
     /** User code runs on threads of its own. */
     private final boolean appliesApart;
@@ -77,7 +95,7 @@ public final class Engine {
     private final List<StepWorker> workers = new ArrayList<>();
     private final List<AgentRunner.Running> stepRuns = new ArrayList<>();
     private final List<AgentRunner.Running> storeRuns = new ArrayList<>();
-    private final HostLink link;
+    private final InboundDispatcher link;
     /** Hosts that came with another store when they were last met. */
     private final TreeMap<String, Refused> wiped = new TreeMap<>();
 
@@ -114,7 +132,8 @@ public final class Engine {
         identity.noteAddress(store, config.listenAddress());
         this.pins = HostIdentity.readPins(store.records(), identity);
         long processIncarnation = random.nextLong();
-        this.stores = new StoreWatch(this, transport, identity, store.records(), processIncarnation, clock.nanoTime());
+        this.stores =
+                new RollbackDetector(this, transport, identity, store.records(), processIncarnation, clock.nanoTime());
         this.logWriter = new LogWriter(store, clock, this::reportAll, stores);
         this.logReader = new LogReader(store);
         EngineConfig engine = config.engine();
@@ -125,7 +144,7 @@ public final class Engine {
         this.readPool = new ApplyPool("read", engine.readWorkers(), stuckNs, clock);
         this.snapshots = snapshotStorage(config);
         this.saveThreads = new SaveThreads(engine.applyWorkers(), clock);
-        this.transfers = new Transfers(config.snapshotLimits(), snapshots, clock);
+        this.transfers = new SnapshotTransfers(config.snapshotLimits(), snapshots, clock);
         this.addresses = new AddressBook(
                 config.hostId(), config.advertisedAddress(), transport, config.addresses(), store.records());
         EngineContext context = new EngineContext(
@@ -141,7 +160,7 @@ public final class Engine {
                 snapshots,
                 transfers,
                 new Completions(config.completionExecutor()),
-                new StoreSilence(engine.stepWorkers()),
+                new StoreStall(engine.stepWorkers()),
                 distantProposals,
                 pins,
                 stores::tell,
@@ -150,7 +169,7 @@ public final class Engine {
         for (int i = 0; i < engine.stepWorkers(); i++) {
             workers.add(new StepWorker(i, context));
         }
-        this.link = new HostLink(this, identity, processIncarnation);
+        this.link = new InboundDispatcher(this, identity, processIncarnation);
         stores.begin(store);
         transport.start(link);
         AgentRunner configured = config.agentRunner();
@@ -206,7 +225,7 @@ public final class Engine {
         failure = words;
         for (StepWorker worker : workers) {
             if (worker != agent) {
-                worker.report(new Report.Fenced(words));
+                worker.report(new WorkerEvent.Fenced(words));
             } else {
                 worker.die(words, new FlotillaException.Unavailable(Outcome.UNKNOWN, words, cause));
             }
@@ -266,12 +285,12 @@ public final class Engine {
         return taken;
     }
 
-    Pins pins() {
+    PeerIncarnations pins() {
         return pins;
     }
 
     /** Who has seen whose store where. */
-    StoreWatch stores() {
+    RollbackDetector stores() {
         return stores;
     }
 
@@ -344,7 +363,7 @@ public final class Engine {
 
     /** What waits, by name, without what is 0. Step workers look about once a second at what is theirs. */
     public SortedMap<String, Long> underWay() {
-        Load all = new Load();
+        Gauges all = new Gauges();
         for (StepWorker worker : workers) {
             worker.counters().load().published().forEach(all::add);
         }
@@ -354,7 +373,7 @@ public final class Engine {
         return all.published();
     }
 
-    void reportAll(Report report) {
+    void reportAll(WorkerEvent report) {
         for (StepWorker worker : workers) {
             worker.report(report);
         }
@@ -373,7 +392,7 @@ public final class Engine {
         byte[] record = RecordCodec.encode(new StoredRecord.PinRecord(hostId, incarnation));
         saveRecord(new WriteBatch.RecordWrite(RecordKeys.pinKey(hostId), record), () -> {
             pins.durable(hostId, incarnation);
-            worker(0).report(new Report.Connected(hostId));
+            worker(0).report(new WorkerEvent.Connected(hostId));
         });
     }
 
@@ -385,7 +404,7 @@ public final class Engine {
         byte[] record = RecordCodec.encode(new StoredRecord.PinnedByRecord(hostId, incarnation));
         saveRecord(new WriteBatch.RecordWrite(RecordKeys.pinnedByKey(hostId), record), () -> {
             pins.pinnedByDurable(hostId, incarnation);
-            reportAll(new Report.PinsChanged());
+            reportAll(new WorkerEvent.PinsChanged());
         });
     }
 
@@ -489,7 +508,7 @@ public final class Engine {
             ended &= uninterruptibly(run::stop, STOP_TIMEOUT_MS);
         }
         transport.close();
-        FlotillaException stopped = Groups.stopped("host " + identity.hostId());
+        FlotillaException stopped = ActiveReplicas.stopped("host " + identity.hostId());
         finishUserCode(lastWork, stopped);
         for (StepWorker worker : workers) {
             worker.close(stopped);

@@ -1,6 +1,17 @@
 package io.flotilla.engine;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.identity.Peers;
+import io.flotilla.engine.log.LogReader;
+import io.flotilla.engine.log.LogWriter;
+import io.flotilla.engine.log.StoreStall;
+import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.engine.snapshot.SnapshotTransfers;
+import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.spi.Clock;
@@ -26,11 +37,11 @@ record EngineContext(
         ApplyPool readPool,
         SaveThreads saveThreads,
         SnapshotStorage snapshotStorage,
-        Transfers transfers,
+        SnapshotTransfers transfers,
         Completions completions,
-        StoreSilence storeSilence,
+        StoreStall storeSilence,
         ProposalLimit distantProposals,
-        Pins pins,
+        PeerIncarnations pins,
         Consumer<Outbound> hostNews,
         GroupEvents events,
         AddressBook addresses) {

@@ -2,6 +2,31 @@ package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostMessage;
+import io.flotilla.engine.lifecycle.BootstrapConflicts;
+import io.flotilla.engine.lifecycle.DeferredRequests;
+import io.flotilla.engine.lifecycle.Lifecycle;
+import io.flotilla.engine.lifecycle.RemovalProbe;
+import io.flotilla.engine.log.Compaction;
+import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.log.RecordWrites;
+import io.flotilla.engine.routing.PendingForwards;
+import io.flotilla.engine.routing.RemoteGroupRouter;
+import io.flotilla.engine.routing.RequestForwarder;
+import io.flotilla.engine.runtime.AgentHandle;
+import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.engine.snapshot.SnapshotFetcher;
+import io.flotilla.engine.snapshot.SnapshotSaves;
+import io.flotilla.engine.snapshot.SnapshotSender;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.Counters;
+import io.flotilla.engine.worker.Gauges;
+import io.flotilla.engine.worker.InboundBatch;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.engine.worker.WriteTask;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Message;
@@ -29,7 +54,7 @@ import java.util.List;
  *   log writer, appliers ─▶ reports ┘  2 what is committed and durable goes to the state machines, callers complete,
  *                                        proposals gather into one block per group
  *                                      3 one frame per peer, sent now, before anything of it is durable (thesis §10.2.1)
- *                                      4 one write batch of all touched groups to the {@link LogWriter}
+ *                                      4 one write batch of all touched groups to the {@link io.flotilla.engine.log.LogWriter}
  *   LogWriter: one transaction, one fsync for all that waits ─▶ Report.Durable ─▶ the protocol releases the promises that
  *   waited for it (votes, append acks): they leave with the frames of that turn, and not before
  * </pre>
@@ -47,20 +72,20 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     private final Counters counters = new Counters();
     private final Inbox inbox = new Inbox();
     private final Timers timers;
-    private final Groups groups;
+    private final ActiveReplicas groups;
     private final Outbound outbound;
     private final PendingWrites writes = new PendingWrites();
-    private final UserCode userCode;
-    private final Forwarding forwarding;
-    private final Saves saves;
+    private final CallbackExecutor userCode;
+    private final RequestForwarder forwarding;
+    private final SnapshotSaves saves;
     private final WorkerServices services;
     private final Lifecycle lifecycle;
-    private final Uploads uploads;
-    private final Downloads downloads;
-    private final EarlyRequests early;
-    private final Elsewhere elsewhere;
-    private final OtherGroups others;
-    private final Orphans orphans;
+    private final SnapshotSender uploads;
+    private final SnapshotFetcher downloads;
+    private final DeferredRequests early;
+    private final RemoteGroupRouter elsewhere;
+    private final BootstrapConflicts others;
+    private final RemovalProbe orphans;
     private final RecordWrites records;
     private final Compaction compaction;
 
@@ -69,13 +94,13 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         this.number = number;
         this.context = context;
         this.timers = new Timers(context.config(), context.clock().nanoTime());
-        this.groups = new Groups(timers);
+        this.groups = new ActiveReplicas(timers);
         this.outbound = new Outbound(context.transport());
-        this.userCode = new UserCode(
+        this.userCode = new CallbackExecutor(
                 context.completions(), context.applyPool(), context.config().applyWithStep());
-        Forwards forwards = new Forwards(number, context.random().nextLong());
-        this.uploads = new Uploads(context.transfers(), inbox, timers, groups);
-        this.forwarding = new Forwarding(
+        PendingForwards forwards = new PendingForwards(number, context.random().nextLong());
+        this.uploads = new SnapshotSender(context.transfers(), inbox, timers, groups);
+        this.forwarding = new RequestForwarder(
                 groups,
                 timers,
                 inbox,
@@ -86,14 +111,16 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 uploads::accept,
                 this::place,
                 this::holdBack);
-        this.saves = new Saves(context.saveThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
+        this.saves =
+                new SnapshotSaves(context.saveThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
         this.services = new WorkerServices(
                 inbox, context, timers, groups, writes, outbound, forwarding, userCode, saves, uploads, this::holdBack);
         Lifecycle.Host host = new Lifecycle.Host(
                 context.config(), context.random(), context.pins(), context.transfers(), context.events());
         this.lifecycle = new Lifecycle(host, timers, groups, writes, services, saves, counters, this::place);
-        this.downloads = new Downloads(context.transfers(), inbox, timers, groups, forwarding, lifecycle.installs());
-        this.elsewhere = new Elsewhere(
+        this.downloads =
+                new SnapshotFetcher(context.transfers(), inbox, timers, groups, forwarding, lifecycle.installs());
+        this.elsewhere = new RemoteGroupRouter(
                 context.peers(),
                 context.distantProposals(),
                 groups,
@@ -102,9 +129,9 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 forwarding,
                 userCode,
                 this::place);
-        this.early = new EarlyRequests(lifecycle, groups, userCode, timers, elsewhere::adopt);
-        this.others = new OtherGroups(groups, lifecycle, timers, outbound);
-        this.orphans = new Orphans(context.transport(), groups, outbound, timers.nowNs());
+        this.early = new DeferredRequests(lifecycle, groups, userCode, timers, elsewhere::adopt);
+        this.others = new BootstrapConflicts(groups, lifecycle, timers, outbound);
+        this.orphans = new RemovalProbe(context.transport(), groups, outbound, timers.nowNs());
         this.records = new RecordWrites(writes, services);
         this.compaction = new Compaction(groups, timers, context.pins());
     }
@@ -122,7 +149,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     }
 
     /** Hands over a report. Any thread; never dropped. */
-    void report(Report report) {
+    void report(WorkerEvent report) {
         inbox.report(report);
     }
 
@@ -173,7 +200,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
 
     private int drainReports() {
         int count = 0;
-        for (Report report = inbox.takeReport(); report != null; report = inbox.takeReport()) {
+        for (WorkerEvent report = inbox.takeReport(); report != null; report = inbox.takeReport()) {
             onReport(report);
             count++;
         }
@@ -312,55 +339,55 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         groups.touch(replica);
     }
 
-    private void onReport(Report report) {
-        if (report instanceof Report.Durable durable) {
+    private void onReport(WorkerEvent report) {
+        if (report instanceof WorkerEvent.Durable durable) {
             onDurable(durable.task());
-        } else if (report instanceof Report.Applied applied) {
+        } else if (report instanceof WorkerEvent.Applied applied) {
             onApplied(applied.task());
-        } else if (report instanceof Report.Captured captured) {
+        } else if (report instanceof WorkerEvent.Captured captured) {
             saves.onCaptured(captured.task());
-        } else if (report instanceof Report.Offered offered) {
+        } else if (report instanceof WorkerEvent.Offered offered) {
             downloads.begin(offered.replica(), offered.offer(), offered.fromHost());
-        } else if (report instanceof Report.PartStored stored) {
+        } else if (report instanceof WorkerEvent.PartStored stored) {
             downloads.onStored(stored.download(), stored.failure());
-        } else if (report instanceof Report.Damaged damaged) {
+        } else if (report instanceof WorkerEvent.Damaged damaged) {
             uploads.onDamaged(damaged.replica(), damaged.snapshot());
-        } else if (report instanceof Report.Saved saved) {
+        } else if (report instanceof WorkerEvent.Saved saved) {
             saves.onSaved(saved.work(), timers.protocolNowNs());
             lifecycle.finishStops();
-        } else if (report instanceof Report.SaveOver) {
+        } else if (report instanceof WorkerEvent.SaveOver) {
             saves.onRoom();
-        } else if (report instanceof Report.Range range) {
+        } else if (report instanceof WorkerEvent.Range range) {
             groups.onRange(range);
-        } else if (report instanceof Report.Unreachable lost) {
+        } else if (report instanceof WorkerEvent.Unreachable lost) {
             groups.leaders().onUnreachable(lost.hostId());
             forwarding.onLost(lost.hostId());
             elsewhere.onUnreachable(lost.hostId());
-        } else if (report instanceof Report.AnswersLost lost) {
+        } else if (report instanceof WorkerEvent.AnswersLost lost) {
             forwarding.onLost(lost.hostId());
-        } else if (report instanceof Report.Connected connected) {
+        } else if (report instanceof WorkerEvent.Connected connected) {
             groups.leaders().recordStores(context.pins().stores());
             Long pin = context.pins().durablePin(connected.hostId());
             if (pin != null && number == 0) {
                 outbound.send(connected.hostId(), new HostMessage.Pinned(pin));
             }
-        } else if (report instanceof Report.Other other) {
+        } else if (report instanceof WorkerEvent.Other other) {
             others.onOther(other.group(), other.fromHost());
-        } else if (report instanceof Report.Orphaned orphaned) {
+        } else if (report instanceof WorkerEvent.Orphaned orphaned) {
             orphans.onOrphan(orphaned.orphan(), orphaned.fromHost());
-        } else if (report instanceof Report.Wanted wanted) {
+        } else if (report instanceof WorkerEvent.Wanted wanted) {
             elsewhere.onGroupWanted(wanted.groupId(), wanted.fromHost());
-        } else if (report instanceof Report.Located located) {
+        } else if (report instanceof WorkerEvent.Located located) {
             elsewhere.onGroupAt(located.at(), located.fromHost());
-        } else if (report instanceof Report.Tell tell) {
+        } else if (report instanceof WorkerEvent.Tell tell) {
             outbound.send(tell.hostId(), tell.message());
-        } else if (report instanceof Report.Answer answer) {
+        } else if (report instanceof WorkerEvent.Answer answer) {
             outbound.send(answer.hostId(), answer.response());
-        } else if (report instanceof Report.PinsChanged) {
+        } else if (report instanceof WorkerEvent.PinsChanged) {
             lifecycle.onPinsChanged();
-        } else if (report instanceof Report.TakenOut out) {
+        } else if (report instanceof WorkerEvent.TakenOut out) {
             takeOutAll(out.reason());
-        } else if (report instanceof Report.Fenced fenced) {
+        } else if (report instanceof WorkerEvent.Fenced fenced) {
             takeOutAll(fenced.reason());
             records.onFenced(fenced.reason());
         }
@@ -441,7 +468,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         uploads.lookAround();
         downloads.lookAround();
         lifecycle.installs().lookAround(timers.nowNs());
-        Load load = counters.load();
+        Gauges load = counters.load();
         load.add("inbound_bytes", inbox.frameBytes());
         load.add("forwarded_requests", forwarding.count());
         load.add("early_requests", early.count() + elsewhere.count());

@@ -5,6 +5,18 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.routing.RequestForwarder;
+import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.engine.snapshot.SnapshotSaves;
+import io.flotilla.engine.snapshot.SnapshotSender;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.ApplyWork;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
@@ -38,13 +50,13 @@ final class WorkerServices implements ReplicaServices {
     private final Inbox inbox;
     private final EngineContext context;
     private final Timers timers;
-    private final Groups groups;
+    private final ActiveReplicas groups;
     private final PendingWrites writes;
     private final Outbound outbound;
-    private final Forwarding forwarding;
-    private final UserCode userCode;
-    private final Saves saves;
-    private final Uploads uploads;
+    private final RequestForwarder forwarding;
+    private final CallbackExecutor userCode;
+    private final SnapshotSaves saves;
+    private final SnapshotSender uploads;
     private final BiPredicate<Request, FlotillaException> holdBack;
     private final boolean applyWithStep;
 
@@ -56,13 +68,13 @@ final class WorkerServices implements ReplicaServices {
             Inbox inbox,
             EngineContext context,
             Timers timers,
-            Groups groups,
+            ActiveReplicas groups,
             PendingWrites writes,
             Outbound outbound,
-            Forwarding forwarding,
-            UserCode userCode,
-            Saves saves,
-            Uploads uploads,
+            RequestForwarder forwarding,
+            CallbackExecutor userCode,
+            SnapshotSaves saves,
+            SnapshotSender uploads,
             BiPredicate<Request, FlotillaException> holdBack) {
         this.inbox = inbox;
         this.context = context;
@@ -236,7 +248,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost) {
-        inbox.report(new Report.Offered(replica, offer, fromHost));
+        inbox.report(new WorkerEvent.Offered(replica, offer, fromHost));
     }
 
     @Override

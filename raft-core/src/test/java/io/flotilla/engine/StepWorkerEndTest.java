@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.engine.runtime.ThreadRunner;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Control;
 import io.flotilla.raft.InitialState;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.spi.AgentRunner.Running;
@@ -49,7 +52,7 @@ class StepWorkerEndTest {
                 new Thread(() -> offerUntil(worker, begin, ended, done)).start();
             }
             begin.await();
-            end.end(worker, running, Groups.stopped("this test"));
+            end.end(worker, running, ActiveReplicas.stopped("this test"));
             ended.set(true);
             assertThat(done.await(30, TimeUnit.SECONDS)).isTrue();
             assertThat(running.stop(30_000)).isTrue();
@@ -113,7 +116,7 @@ class StepWorkerEndTest {
         CompletableFuture<@Nullable InitialState> stopped = new CompletableFuture<>();
         CompletableFuture<Boolean> offered = stopped.handle((nothing, cause) -> worker.offer(request));
         worker.order(new Control.Stop(7, stopped));
-        worker.close(Groups.stopped("this test"));
+        worker.close(ActiveReplicas.stopped("this test"));
         assertThat(offered).isCompletedWithValue(true);
         assertThat(request).isCompletedExceptionally();
     }
@@ -143,7 +146,7 @@ class StepWorkerEndTest {
     @Test
     void ordersOfEveryKindAreAnsweredAfterTheEnd() throws Exception {
         StepWorker worker = StillWorker.make();
-        worker.close(Groups.stopped("this test"));
+        worker.close(ActiveReplicas.stopped("this test"));
         CompletableFuture<@Nullable InitialState> stopped = new CompletableFuture<>();
         CompletableFuture<@Nullable Void> saved = new CompletableFuture<>();
         CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();

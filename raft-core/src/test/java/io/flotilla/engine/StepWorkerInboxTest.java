@@ -2,6 +2,8 @@ package io.flotilla.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.worker.InboundBatch;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +21,7 @@ class StepWorkerInboxTest {
 
     private int offerUntilFull(int bytes) {
         int taken = 0;
-        while (worker.offer(new InboundBatch("h2", new Pins("h1", 1), bytes))) {
+        while (worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1), bytes))) {
             taken++;
             assertThat(taken).isLessThan(ENOUGH);
         }
@@ -40,7 +42,8 @@ class StepWorkerInboxTest {
     @Test
     void whatIsDroppedDoesNotCount() {
         int taken = offerUntilFull(10);
-        assertThat(worker.offer(new InboundBatch("h2", new Pins("h1", 1), 10))).isFalse();
+        assertThat(worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1), 10)))
+                .isFalse();
         assertThat(waitingBytes()).isEqualTo(10L * taken);
         turnUntilEmpty();
         assertThat(waitingBytes()).isZero();
@@ -59,7 +62,7 @@ class StepWorkerInboxTest {
         int bytes = 16 << 20;
         int taken = offerUntilFull(bytes);
         assertThat(taken).isBetween(1, 16);
-        assertThat(worker.offer(new InboundBatch("h2", new Pins("h1", 1), 10)))
+        assertThat(worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1), 10)))
                 .as("no byte is left")
                 .isFalse();
         turnUntilEmpty();

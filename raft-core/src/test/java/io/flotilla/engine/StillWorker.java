@@ -2,6 +2,15 @@ package io.flotilla.engine;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
+import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.log.LogReader;
+import io.flotilla.engine.log.LogWriter;
+import io.flotilla.engine.log.StoreStall;
+import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.engine.snapshot.SnapshotTransfers;
+import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.MemoryBudget;
 import io.flotilla.replica.ProposalLimit;
@@ -36,11 +45,11 @@ final class StillWorker {
                         pool,
                         new SaveThreads(1, clock),
                         new SnapshotDisk().open(),
-                        new Transfers(SnapshotLimits.DEFAULT, new SnapshotDisk().open(), clock),
+                        new SnapshotTransfers(SnapshotLimits.DEFAULT, new SnapshotDisk().open(), clock),
                         new Completions(Runnable::run),
-                        new StoreSilence(1),
+                        new StoreStall(1),
                         new ProposalLimit(1 << 20, new MemoryBudget(1 << 20)),
-                        new Pins("h1", 1),
+                        new PeerIncarnations("h1", 1),
                         outbound -> {},
                         GroupEvents.NONE,
                         new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>())));

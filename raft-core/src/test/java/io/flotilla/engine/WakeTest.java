@@ -2,6 +2,7 @@ package io.flotilla.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.engine.runtime.ThreadRunner;
 import io.flotilla.spi.AgentRunner.Running;
 import io.flotilla.spi.EngineAgent;
 import java.util.concurrent.TimeUnit;

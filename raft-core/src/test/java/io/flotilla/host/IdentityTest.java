@@ -11,7 +11,7 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.engine.RecordKeys;
+import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;

@@ -8,7 +8,7 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.engine.ThreadRunner;
+import io.flotilla.engine.runtime.ThreadRunner;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.DirectoryGuard;

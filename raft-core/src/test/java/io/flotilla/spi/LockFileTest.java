@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.engine.FileDirectoryGuard;
+import io.flotilla.engine.runtime.FileDirectoryGuard;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
-import io.flotilla.engine.RecordKeys;
+import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;

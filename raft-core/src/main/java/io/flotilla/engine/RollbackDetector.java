@@ -1,0 +1,283 @@
+package io.flotilla.engine;
+
+import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord.SeenRecord;
+import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.SeenStores;
+import io.flotilla.engine.identity.StoreHistory;
+import io.flotilla.engine.log.LogWriter;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.model.StorePoint;
+import io.flotilla.spi.HandshakeRefusedException;
+import io.flotilla.spi.HandshakeRefusedException.Reason;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.StoreFullException;
+import io.flotilla.spi.Transport;
+import io.flotilla.spi.WriteBatch;
+import io.flotilla.spi.WriteBatch.RecordWrite;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells a store that went back in time (a restored copy, a rolled back disk image) from one that went on: it has forgotten what its host promised since.
+ *
+ * <pre>
+ *   this host                                      another one
+ *     new opening durable
+ *     ── handshake: where my store is ──────────▶
+ *     ◀─ handshake: where I saw your store last ──
+ *     not in my history? no part in anything
+ *     ── StoreAt: where my store is ────────────▶   notes the opening durably; from then on, what this host says counts
+ *     ── StoreAt, about once a second ──────────▶   notes the commits along with other writes
+ * </pre>
+ *
+ * Thread safe.
+ */
+final class RollbackDetector implements LogWriter.Companion {
+    private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
+    private static final long PERIOD_NS = 1_000_000_000L;
+    /** Key of the record of who has seen this store where it never was. */
+    private static final String WENT_BACK_KEY = "went-back";
+
+    private final Engine engine;
+    private final Transport transport;
+    private final String hostId;
+    private final StoreHistory history;
+    private final SeenStores seen;
+
+    private volatile @Nullable String wentBack;
+    private volatile boolean splitBrain;
+
+    /** The other initial members of each group that this store has bootstrapped. Guarded by this. */
+    private final Set<List<String>> bootstrapped = new LinkedHashSet<>();
+    /** A peer that knew this host with another store; null if none has connected. Guarded by this. */
+    private @Nullable SeenRecord formerStore;
+
+    /** Owned by the log writer, as what follows. */
+    private long commits;
+
+    private long notedNs;
+    /** On its way to the record; null for none. */
+    private @Nullable StorePoint writing;
+
+    /** @param openingId of the opening of the store that begins now */
+    RollbackDetector(
+            Engine engine,
+            Transport transport,
+            HostIdentity identity,
+            SortedMap<String, byte[]> records,
+            long openingId,
+            long nowNs) {
+        this.engine = engine;
+        this.transport = transport;
+        this.hostId = identity.hostId();
+        this.history = new StoreHistory(records, identity.storeIncarnation(), openingId);
+        this.seen = new SeenStores(records);
+        this.commits = history.beginning().commits();
+        this.notedNs = nowNs;
+        byte[] record = records.get(WENT_BACK_KEY);
+        if (record != null) {
+            SeenRecord contradiction = HostIdentity.decode(WENT_BACK_KEY, record, SeenRecord.class);
+            wentBack = ownFailure(contradiction.hostId(), contradiction.point());
+        }
+    }
+
+    /** Puts the opening on record, before anybody hears of it. Blocks for a commit; on a full disk the host takes part once there is space. */
+    void begin(LogDb store) throws LogDbException {
+        String before = wentBack;
+        if (before != null) {
+            takeOut(before);
+            return;
+        }
+        StorePoint beginning = history.beginning();
+        try {
+            store.save(history.firstCommit());
+            history.onRecorded(beginning);
+        } catch (StoreFullException e) {
+            LOG.error("{}: {}", noSpace(), e.getMessage());
+            engine.saveRecord(StoreHistory.record(beginning), () -> history.onRecorded(beginning));
+        }
+    }
+
+    /** Why this host takes no part: its store went back in time; null if nobody has noticed that. */
+    @Nullable
+    String wentBack() {
+        return wentBack;
+    }
+
+    /** Whether the host is disabled because its data belongs to a second cluster. */
+    boolean isSplitBrain() {
+        return splitBrain;
+    }
+
+    /** Where this host's store is, on record. */
+    StorePoint now() {
+        return history.now();
+    }
+
+    /** Where the store of another host was seen last. */
+    StorePoint seen(String otherHostId) {
+        return seen.seen(otherHostId);
+    }
+
+    /** True if promises of that host may be counted, as far as its store goes. */
+    boolean counts(String otherHostId) {
+        return seen.counts(otherHostId);
+    }
+
+    // ---- handshakes -------------------------------------------------------------------------------------------------
+
+    /**
+     * Holds what either side has seen against what the other says. A host that calls is answered even if its store went back: so it hears of it. What it says does not count.
+     *
+     * @param wasCalled the other host is the one that was called
+     */
+    void judge(Handshake remote, boolean wasCalled) throws HandshakeRefusedException {
+        if (wentBack == null && !history.contains(remote.seen())) {
+            onWentBack(remote.hostId(), remote.seen());
+        }
+        if (remote.seen().isKnown()
+                && remote.seen().store() != history.beginning().store()) {
+            onFormerStore(new SeenRecord(remote.hostId(), remote.seen()));
+        }
+        String why = wentBack;
+        if (why != null) {
+            throw new HandshakeRefusedException(Reason.STORE_INCARNATION, why);
+        }
+        if (!history.now().isKnown()) {
+            throw new HandshakeRefusedException(Reason.LIMITS, noSpace());
+        }
+        StorePoint before = seen.seen(remote.hostId());
+        if (wasCalled && remote.store().isKnown() && !remote.store().canFollow(before)) {
+            throw new HandshakeRefusedException(Reason.STORE_INCARNATION, words(remote.hostId(), hostId, before));
+        }
+        if (seen.onMet(remote.hostId(), remote.store())) {
+            note(remote.hostId(), remote.store());
+        }
+    }
+
+    /** A host that was let in, and let this one in, says where its store is. */
+    void onStoreAt(String otherHostId, StorePoint point) {
+        if (seen.onSaid(otherHostId, point)) {
+            note(otherHostId, point);
+        }
+    }
+
+    /** There is a connection to that host: it is told where this store is. */
+    void onConnected(String otherHostId) {
+        engine.worker(0).report(new WorkerEvent.Tell(otherHostId, new HostMessage.StoreAt(history.now())));
+    }
+
+    /** Tells all hosts where this store is, about once a second: until one has heard it, it counts nothing from here. */
+    void tell(Outbound outbound) {
+        HostMessage.StoreAt now = new HostMessage.StoreAt(history.now());
+        new TreeMap<>(transport.connections()).forEach((other, connection) -> {
+            if (connection.connected()) {
+                outbound.send(other, now);
+            }
+        });
+    }
+
+    private void note(String otherHostId, StorePoint point) {
+        engine.saveRecord(SeenStores.record(otherHostId, point), () -> seen.onRecorded(otherHostId, point));
+    }
+
+    private synchronized void onWentBack(String witness, StorePoint point) {
+        if (wentBack != null) {
+            return;
+        }
+        String why = ownFailure(witness, point);
+        wentBack = why;
+        takeOut(why);
+        byte[] record = RecordCodec.encode(new SeenRecord(witness, point));
+        engine.saveRecord(new RecordWrite(WENT_BACK_KEY, record), () -> {});
+    }
+
+    /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
+    synchronized void onBootstrapped(List<String> otherHosts) {
+        if (bootstrapped.add(otherHosts) && formerStore != null) {
+            onFormerStore(formerStore);
+        }
+    }
+
+    /**
+     * Detects a split brain: the host lost its store and bootstrapped a group again instead of joining. A group that still
+     * waits for an initial member is harmless, because that member refuses the new store.
+     */
+    private synchronized void onFormerStore(SeenRecord former) {
+        formerStore = former;
+        if (!engine.joins()
+                && bootstrapped.stream()
+                        .anyMatch(hosts -> engine.pins().missing(hosts).isEmpty())) {
+            onWentBack(former.hostId(), former.point());
+        }
+    }
+
+    private String ownFailure(String peer, StorePoint point) {
+        if (point.store() == history.beginning().store()) {
+            return words(hostId, peer, point);
+        }
+        splitBrain = true;
+        return "the data directory of host " + hostId
+                + " was wiped or replaced, and the host bootstrapped a second cluster: host " + peer
+                + " knows it with store " + Long.toHexString(point.store())
+                + ". All replicas on this host are disabled, and writes that it accepted since are not in the original cluster."
+                + " Rejoin with an empty data directory";
+    }
+
+    private void takeOut(String why) {
+        LOG.error("{}", why);
+        engine.reportAll(new WorkerEvent.TakenOut(why));
+    }
+
+    private static String words(String host, String witness, StorePoint point) {
+        return "the data directory of host " + host + " went back in time, or a copy of it runs elsewhere: host "
+                + witness
+                + " has seen its store opened " + point.opening() + " times (id " + Long.toHexString(point.openingId())
+                + ") and at commit " + point.commits()
+                + ", which it does not know. What it promised since is forgotten, so it takes part with nobody: let it"
+                + " join anew with an empty directory, as after the loss of its disk";
+    }
+
+    private String noSpace() {
+        return "the disk of host " + hostId
+                + " is full and cannot note that it was started: it takes part once there is" + " space";
+    }
+
+    // ---- along with other commits, by the log writer ----------------------------------------------------------------
+
+    @Override
+    public void addTo(WriteBatch batch, long nowNs) {
+        if (writing != null || nowNs - notedNs < PERIOD_NS || wentBack != null) {
+            return;
+        }
+        StorePoint beginning = history.beginning();
+        StorePoint next = new StorePoint(beginning.store(), beginning.opening(), beginning.openingId(), commits + 1);
+        writing = next;
+        notedNs = nowNs;
+        batch.records().add(StoreHistory.record(next));
+        seen.addTo(batch.records());
+    }
+
+    @Override
+    public void onSaved() {
+        commits++;
+        StorePoint written = writing;
+        if (written == null) {
+            return;
+        }
+        writing = null;
+        history.onRecorded(written);
+        seen.onSaved();
+    }
+}

@@ -1,0 +1,162 @@
+package io.flotilla.engine.identity;
+
+import io.flotilla.codec.Handshake;
+import io.flotilla.model.KnownStores;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which incarnation of every other host's store this host has pinned, and which other hosts have durably pinned ours. A promise of a
+ * host counts only when its store is pinned here: a host whose store was wiped comes back with another
+ * incarnation and is refused. Thread safe.
+ */
+public final class PeerIncarnations {
+    /** hostId → store incarnation that is durably pinned. */
+    private final Map<String, Long> pinned = new TreeMap<>();
+    /** hostId → store incarnation whose pin is on its way to disk. */
+    private final Map<String, Long> pending = new TreeMap<>();
+    /** Hosts that have said that they durably pinned our present store. */
+    private final Map<String, Long> pinnedBy = new TreeMap<>();
+
+    /** hostId → store with which the host was met last, by this process. */
+    private final Map<String, Long> latest = new TreeMap<>();
+
+    /** Hosts of a release that knows neither changes of membership nor snapshots that are sent. */
+    private final Set<String> older = new TreeSet<>();
+    /** The feature bits of each host's last handshake with this process. */
+    private final Map<String, Long> featuresByHost = new TreeMap<>();
+
+    private volatile boolean allAreNew = true;
+
+    private final String ownHostId;
+    private final long ownIncarnation;
+    /** Made anew when something has changed. */
+    private @Nullable KnownStores stores;
+
+    public PeerIncarnations(String ownHostId, long ownIncarnation) {
+        this.ownHostId = ownHostId;
+        this.ownIncarnation = ownIncarnation;
+    }
+
+    /** A host was met, with this store: the one that is pinned, or another. */
+    public synchronized void met(String hostId, long incarnation, long features) {
+        boolean isNew = (features & Handshake.MEMBERSHIP_CHANGES) != 0;
+        featuresByHost.put(hostId, features);
+        if (isNew ? older.remove(hostId) : older.add(hostId)) {
+            allAreNew = older.isEmpty();
+        }
+        latest.put(hostId, incarnation);
+        stores = null;
+    }
+
+    /** True for the store of this host. */
+    public boolean isOwn(long incarnation) {
+        return incarnation == ownIncarnation;
+    }
+
+    /** True for this host. */
+    public boolean isOwn(String hostId) {
+        return ownHostId.equals(hostId);
+    }
+
+    /** The store with which a host was met last; 0 if it never was. */
+    public synchronized long latest(String hostId) {
+        Long store = latest.get(hostId);
+        if (store == null) {
+            store = pinned.get(hostId);
+        }
+        return store == null ? 0 : store;
+    }
+
+    /** True if {@code incarnation} is the store with which the host was met first. */
+    public synchronized boolean isFirst(String hostId, long incarnation) {
+        Long durable = pinned.get(hostId);
+        return durable != null && durable == incarnation;
+    }
+
+    /** True if every host that was met by this process knows changes of membership and snapshots that are sent. */
+    public boolean allAreNew() {
+        return allAreNew;
+    }
+
+    /** Hosts of a release that knows no changes of membership, as far as they were met by this process. */
+    synchronized Set<String> older() {
+        return new TreeSet<>(older);
+    }
+
+    /** Hosts that answer who asks where a group is led, as far as they were met by this process, in order. */
+    public synchronized List<String> guides() {
+        return featuresByHost.keySet().stream()
+                .filter(host -> !lacksFeature(host, Handshake.GUIDES))
+                .toList();
+    }
+
+    /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
+    public synchronized boolean lacksFeature(String hostId, long feature) {
+        return (featuresByHost.getOrDefault(hostId, feature) & feature) == 0;
+    }
+
+    /** The stores as they were met. */
+    public synchronized KnownStores stores() {
+        KnownStores known = stores;
+        if (known == null) {
+            SortedMap<String, Long> first = new TreeMap<>(pinned);
+            first.put(ownHostId, ownIncarnation);
+            SortedMap<String, Long> last = new TreeMap<>(first);
+            last.putAll(latest);
+            known = new KnownStores(last, first);
+            stores = known;
+        }
+        return known;
+    }
+
+    /** The pin of {@code hostId}, durable or on its way; null before the first meeting. */
+    public synchronized @Nullable Long known(String hostId) {
+        Long durable = pinned.get(hostId);
+        return durable != null ? durable : pending.get(hostId);
+    }
+
+    /** A host was met for the first time; false if a pin exists or is on its way. */
+    public synchronized boolean begin(String hostId, long incarnation) {
+        return !pinned.containsKey(hostId) && pending.putIfAbsent(hostId, incarnation) == null;
+    }
+
+    /** The pin is on disk. */
+    public synchronized void durable(String hostId, long incarnation) {
+        pending.remove(hostId);
+        pinned.put(hostId, incarnation);
+        stores = null;
+    }
+
+    /** True if promises of that host may be counted. */
+    public synchronized boolean isPinned(String hostId) {
+        return pinned.containsKey(hostId);
+    }
+
+    /** The durable pin of a host; null before. */
+    public synchronized @Nullable Long durablePin(String hostId) {
+        return pinned.get(hostId);
+    }
+
+    /** A host says that it has pinned our store; true if that is news about the present one. */
+    public synchronized boolean wasPinnedBy(String hostId, long incarnation) {
+        return incarnation == ownIncarnation && pinnedBy.get(hostId) == null;
+    }
+
+    /** That a host has pinned our store is on disk. */
+    public synchronized void pinnedByDurable(String hostId, long incarnation) {
+        if (incarnation == ownIncarnation) {
+            pinnedBy.put(hostId, incarnation);
+        }
+    }
+
+    /** Those of {@code hosts} that have not yet said so. */
+    public synchronized List<String> missing(List<String> hosts) {
+        return hosts.stream().filter(host -> !pinnedBy.containsKey(host)).toList();
+    }
+}

@@ -1,0 +1,28 @@
+package io.flotilla.engine.identity;
+
+import io.flotilla.model.KnownStores;
+import io.flotilla.spi.Transport;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** What this host knows about other hosts: their stores, features, addresses and connections. Thread safe. */
+public record Peers(PeerIncarnations pins, AddressBook addresses, Transport transport) {
+    /** The store incarnation and address of every host that has completed a handshake. */
+    public KnownStores stores() {
+        return pins.stores().at(addresses.addresses());
+    }
+
+    /** Returns a connected host, or one of {@code members}, whose release lacks membership changes; null if none. */
+    public @Nullable String olderHost(Set<String> members) {
+        if (pins.allAreNew()) {
+            return null;
+        }
+        for (String host : pins.older()) {
+            Transport.ConnectionInfo connection = transport.connections().get(host);
+            if (members.contains(host) || (connection != null && connection.connected())) {
+                return host;
+            }
+        }
+        return null;
+    }
+}

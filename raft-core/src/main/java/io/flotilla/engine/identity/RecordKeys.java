@@ -1,0 +1,82 @@
+package io.flotilla.engine.identity;
+
+import java.util.List;
+
+/** The keys of the metadata records in the log store. */
+public final class RecordKeys {
+    static final String PIN_PREFIX = "pin/";
+    static final String PINNED_BY_PREFIX = "pinned-by/";
+    private static final String GROUP_PREFIX = "group/";
+    private static final String QUARANTINE_PREFIX = "quarantine/";
+    private static final String MEMBERSHIPS_PREFIX = "members/";
+    private static final String REMOVED_PREFIX = "removed/";
+    private static final String SNAPSHOT_PREFIX = "snapshot/";
+    private static final String SETTINGS_PREFIX = "settings/";
+
+    private RecordKeys() {}
+
+    /** Key of the pin of another host's store. */
+    public static String pinKey(String hostId) {
+        return PIN_PREFIX + hostId;
+    }
+
+    /** Key of the note that another host has pinned our store. */
+    public static String pinnedByKey(String hostId) {
+        return PINNED_BY_PREFIX + hostId;
+    }
+
+    /** Key of a replica's record. */
+    public static String groupKey(long groupId) {
+        return GROUP_PREFIX + groupId;
+    }
+
+    /** Key of the note that a replica is quarantined. */
+    public static String quarantineKey(long groupId) {
+        return QUARANTINE_PREFIX + groupId;
+    }
+
+    /** Key of the record of a group's memberships. */
+    public static String membershipsKey(long groupId) {
+        return MEMBERSHIPS_PREFIX + groupId;
+    }
+
+    /** Key of the note that a group has removed its replica here. */
+    public static String removedKey(long groupId) {
+        return REMOVED_PREFIX + groupId;
+    }
+
+    /** True for keys of such notes. */
+    public static boolean isRemovedKey(String key) {
+        return key.startsWith(REMOVED_PREFIX);
+    }
+
+    /** Key of the record of a group's newest snapshot. */
+    public static String snapshotKey(long groupId) {
+        return SNAPSHOT_PREFIX + groupId;
+    }
+
+    /** True for keys of replicas' records. */
+    public static boolean isGroupKey(String key) {
+        return key.startsWith(GROUP_PREFIX);
+    }
+
+    /** Key of a replica's settings. */
+    public static String settingsKey(long groupId) {
+        return SETTINGS_PREFIX + groupId;
+    }
+
+    /** Whether this is one of the {@link #replicaKeys} of some group. */
+    public static boolean isReplicaKey(String key) {
+        return replicaKeys(0).contains(key.substring(0, key.indexOf('/') + 1) + 0);
+    }
+
+    /** Keys of all records that are deleted together with a replica. */
+    public static List<String> replicaKeys(long groupId) {
+        return List.of(
+                groupKey(groupId),
+                membershipsKey(groupId),
+                snapshotKey(groupId),
+                quarantineKey(groupId),
+                settingsKey(groupId));
+    }
+}

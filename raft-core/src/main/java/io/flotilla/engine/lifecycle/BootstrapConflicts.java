@@ -1,0 +1,97 @@
+package io.flotilla.engine.lifecycle;
+
+import io.flotilla.codec.HostMessage;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.Membership;
+import io.flotilla.model.Message;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.ReplicaHandle;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Founders that were told different members have made groups that know nothing of one another, though they have one number. Their hosts tell each other when messages of
+ * the one reach the other. Whoever has no commands yet gives way to who has, or to who knows more hosts; between others a person has to choose. Owned by the step worker.
+ */
+public final class BootstrapConflicts {
+    private static final Logger LOG = LoggerFactory.getLogger(BootstrapConflicts.class);
+    /** Members of such a group speak many times a second. */
+    private static final long BETWEEN_NS = 100_000_000;
+
+    private final ActiveReplicas groups;
+    private final Lifecycle lifecycle;
+    private final Timers timers;
+    private final Outbound outbound;
+    /** Groups of which the log says it. */
+    private final TreeSet<Long> logged = new TreeSet<>();
+
+    private long nextNs;
+
+    public BootstrapConflicts(ActiveReplicas groups, Lifecycle lifecycle, Timers timers, Outbound outbound) {
+        this.groups = groups;
+        this.lifecycle = lifecycle;
+        this.timers = timers;
+        this.outbound = outbound;
+        this.nextNs = timers.nowNs();
+    }
+
+    /** A host has spoken to a replica of a group that is not here. */
+    public void onStranger(Message message, String fromHost) {
+        ReplicaHandle ours = find(message.groupId());
+        if (ours != null && ours.groupUid() != message.groupUid() && timers.nowNs() - nextNs >= 0) {
+            nextNs = timers.nowNs() + BETWEEN_NS;
+            tell(ours, fromHost, false);
+        }
+    }
+
+    /** A host has another group of a number. */
+    public void onOther(HostMessage.OtherGroup other, String fromHost) {
+        ReplicaHandle ours = find(other.groupId());
+        if (ours == null || ours.groupUid() == other.groupUid()) {
+            return; // the last of these: a stray message made the other host speak
+        }
+        if (!other.isAnswer()) {
+            tell(ours, fromHost, true);
+        }
+        Membership members = ours.membership();
+        String words = "host " + fromHost + " has another group " + other.groupId() + ", with the members "
+                + other.membership().voters() + " where this host has " + members.voters()
+                + ": they were founded with different members, and one has to go";
+        if (logged.add(other.groupId())) {
+            LOG.error("{}", words);
+        }
+        boolean isKnown = members.all().containsValue(fromHost);
+        Replica running = groups.find(other.groupId());
+        if (running == null) {
+            ours.publishRole("waiting", "waiting: " + words);
+        } else if (!hasCommands(ours) && (other.hasCommands() || !isKnown)) {
+            running.takeOut(words, null);
+        } else {
+            running.note(words);
+        }
+    }
+
+    /** The replica of a group that takes part here, or waits for founders who may never come; null if there is none. */
+    private @Nullable ReplicaHandle find(long groupId) {
+        Replica running = groups.find(groupId);
+        if (running == null) {
+            return lifecycle.waiting(groupId);
+        }
+        return running.failure() == null ? running.handle() : null;
+    }
+
+    private void tell(ReplicaHandle ours, String host, boolean isAnswer) {
+        outbound.send(
+                host,
+                new HostMessage.OtherGroup(
+                        ours.config().groupId(), ours.groupUid(), hasCommands(ours), isAnswer, ours.membership()));
+    }
+
+    private static boolean hasCommands(ReplicaHandle replica) {
+        return replica.machine().commandIndex() > 0;
+    }
+}

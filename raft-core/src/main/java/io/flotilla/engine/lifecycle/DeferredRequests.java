@@ -1,0 +1,211 @@
+package io.flotilla.engine.lifecycle;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.Routing;
+import io.flotilla.engine.routing.PendingForwards;
+import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.replica.ProposalBatcher;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.MembershipRequest;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.ReadRequest;
+import io.flotilla.request.ReadyRequest;
+import io.flotilla.request.ReconfigureRequest;
+import io.flotilla.request.Request;
+import io.flotilla.request.TransferRequest;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Requests that came too early: their group's replica does not take part yet, or nobody leads the group. Nothing was done for them, so they are placed again, in the
+ * order in which they came, until they find a leader or their time is over. Those for a replica that takes no part any more are refused. Owned by the step worker.
+ */
+public final class DeferredRequests {
+    private static final int MAX_WAITING = 65_536;
+
+    /** @param limits of its group, against which a proposal counts; null for all others */
+    private record Early(Request request, @Nullable ReplicaHandle limits) {
+        void release() {
+            if (limits != null && request instanceof Proposal proposal) {
+                limits.release(ProposalBatcher.weight(proposal));
+            }
+        }
+    }
+
+    private final Lifecycle lifecycle;
+    private final ActiveReplicas groups;
+    private final CallbackExecutor userCode;
+    private final Timers timers;
+    /** Takes a proposal whose replica was removed or replaced, and which no longer counts against that one's limit. */
+    private final Consumer<Proposal> reroute;
+    /** By group; placed again at each look at the deadlines. */
+    private final TreeMap<Long, ArrayDeque<Early>> waiting = new TreeMap<>();
+
+    private int count;
+
+    public DeferredRequests(
+            Lifecycle lifecycle,
+            ActiveReplicas groups,
+            CallbackExecutor userCode,
+            Timers timers,
+            Consumer<Proposal> reroute) {
+        this.reroute = reroute;
+        this.lifecycle = lifecycle;
+        this.groups = groups;
+        this.userCode = userCode;
+        this.timers = timers;
+    }
+
+    public boolean isEmpty() {
+        return count == 0;
+    }
+
+    /** How many wait. */
+    public int count() {
+        return count;
+    }
+
+    /** Keeps a request that has just come behind those of its group that wait; false if none do. */
+    public boolean queue(Request request) {
+        return count > 0
+                && waiting.containsKey(request.groupId())
+                && isPatient(request)
+                && keep(new Early(request, limits(request)));
+    }
+
+    /** @param failed the replica that takes no part any more, or not yet; null if there is none */
+    public void add(Request request, @Nullable Replica failed) {
+        Control.Start start = lifecycle.early(request.groupId());
+        String fault = failed != null ? failed.failure() : start == null ? null : start.quarantine();
+        Early early = new Early(request, limits(request));
+        if (failed != null && failed.handle().isRemoved() && request instanceof Proposal proposal) {
+            early.release();
+            reroute.accept(proposal);
+            return;
+        }
+        FlotillaException refusal;
+        if (fault != null) {
+            refusal = new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    "the replica of group " + request.groupId() + " takes no part: " + fault,
+                    null);
+        } else if (start == null && failed == null && !lifecycle.isExpected(request.groupId())) {
+            refusal = new FlotillaException.UnknownGroup(request.groupId());
+        } else if (!isPatient(request)) {
+            refusal = new FlotillaException.NoLeader(request.groupId());
+        } else if (keep(early)) {
+            return;
+        } else {
+            refusal =
+                    new FlotillaException.Busy(MAX_WAITING + " callers wait until replicas take part or find leaders");
+        }
+        early.release();
+        userCode.fail(request, refusal);
+    }
+
+    /** Keeps a request that failed since nobody leads its group, or the leader cannot be reached, and that no longer counts against its limits; false if it does not wait. */
+    public boolean holdBack(Request request, FlotillaException cause) {
+        if (!PendingForwards.foundNoLeader(request, cause)
+                || !isPatient(request)
+                || request.deadlineNs() - timers.nowNs() <= 0) {
+            return false;
+        }
+        ReplicaHandle limits = limits(request);
+        if (request instanceof Proposal proposal
+                && (limits == null || !limits.admit(ProposalBatcher.weight(proposal)))) {
+            return false;
+        }
+        Early early = new Early(request, limits);
+        boolean kept = keep(early);
+        if (!kept) {
+            early.release();
+        }
+        return kept;
+    }
+
+    private static boolean isPatient(Request request) {
+        return request instanceof ReadRequest
+                || request instanceof ReadyRequest
+                || request instanceof MembershipRequest
+                || request instanceof ReconfigureRequest
+                || (request instanceof Proposal proposal && proposal.routing() == Routing.FORWARD)
+                || (request instanceof TransferRequest transfer && !transfer.isForwarded());
+    }
+
+    private boolean keep(Early early) {
+        if (count >= MAX_WAITING) {
+            return false;
+        }
+        count++;
+        waiting.computeIfAbsent(early.request.groupId(), group -> new ArrayDeque<>())
+                .addLast(early);
+        return true;
+    }
+
+    private @Nullable ReplicaHandle limits(Request request) {
+        if (!(request instanceof Proposal)) {
+            return null;
+        }
+        Replica replica = groups.find(request.groupId());
+        if (replica != null) {
+            return replica.handle();
+        }
+        Control.Start start = lifecycle.early(request.groupId());
+        return start == null ? null : start.handle();
+    }
+
+    /** Looks again at those that wait: {@code place} gets them, unless their deadline has passed. */
+    public void retry(long nowNs, Consumer<Request> place) {
+        if (count == 0) {
+            return;
+        }
+        for (Early early : takeAll()) {
+            Request request = early.request;
+            if (request.deadlineNs() - nowNs <= 0) {
+                early.release();
+                userCode.fail(request, late(request));
+            } else if (early.limits == limits(request)) {
+                place.accept(request);
+            } else if (request instanceof Proposal proposal
+                    && (early.limits == null
+                            || early.limits.isRemoved()
+                            || limits(request) != null
+                            || lifecycle.isExpected(request.groupId()))) {
+                early.release();
+                reroute.accept(proposal);
+            } else { // the replica was stopped
+                early.release();
+                userCode.fail(request, new FlotillaException.NoLeader(request.groupId()));
+            }
+        }
+    }
+
+    private static FlotillaException late(Request request) {
+        return request instanceof ReadyRequest
+                ? new FlotillaException.DeadlineExceeded(
+                        Outcome.NOT_APPLIED, "group " + request.groupId() + " does not take part yet")
+                : new FlotillaException.NoLeader(request.groupId());
+    }
+
+    private List<Early> takeAll() {
+        List<Early> all = new ArrayList<>(count);
+        waiting.values().forEach(all::addAll);
+        waiting.clear();
+        count = 0;
+        return all;
+    }
+
+    /** No turn will come any more. */
+    public void end(FlotillaException cause) {
+        takeAll().forEach(early -> early.request.future().completeExceptionally(cause));
+    }
+}

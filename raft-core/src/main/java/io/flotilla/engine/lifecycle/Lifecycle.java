@@ -1,0 +1,424 @@
+package io.flotilla.engine.lifecycle;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.config.Limits;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.snapshot.SnapshotInstaller;
+import io.flotilla.engine.snapshot.SnapshotSaves;
+import io.flotilla.engine.snapshot.SnapshotTransfers;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.Gauges;
+import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.engine.worker.Invitation;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.LocalInput;
+import io.flotilla.model.Membership;
+import io.flotilla.model.Message;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.raft.InitialState;
+import io.flotilla.raft.ProtocolError;
+import io.flotilla.raft.RaftConfig;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RaftObserver;
+import io.flotilla.replica.ProposalBatcher;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaServices;
+import io.flotilla.request.Request;
+import io.flotilla.spi.RandomSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * How replicas come to one step worker, and how they leave it. Owned by the worker.
+ *
+ * <pre>
+ *   first start ──▶ bootstrapping ── founding entry durable ──┐
+ *   later start ──────────────────────────────────────────────┴──▶ waiting ── all founders' hosts know our store ──▶ in {@link ActiveReplicas}
+ *   start of a quarantined replica ──▶ quarantined: visible, takes no part
+ *
+ *   stop ──▶ stopping ── its work on other threads has ended ──▶ leaving ── its writes are durable ──▶ gone
+ * </pre>
+ */
+public final class Lifecycle {
+    private static final Logger LOG = LoggerFactory.getLogger(Lifecycle.class);
+
+    /** Reads are named by rising numbers from a random one, which leaves them this much room. */
+    private static final int READ_ID_ROOM_BITS = 2;
+
+    /** A replica that is gone from its group, whose last work on other threads is still under way. */
+    private record Stopping(Replica replica, Control.Stop stop) {}
+
+    /** The host-wide parts that starting a replica needs. */
+    public record Host(
+            EngineConfig config,
+            RandomSource random,
+            PeerIncarnations pins,
+            SnapshotTransfers transfers,
+            GroupEvents events) {}
+
+    private final Host host;
+    private final Timers timers;
+    private final ActiveReplicas groups;
+    private final PendingWrites writes;
+    private final ReplicaServices services;
+    private final RaftObserver observer;
+    private final ProposalBatcher batcher = new ProposalBatcher();
+    private final SnapshotInstaller installs;
+
+    private final TreeMap<Long, Control.Start> bootstrapping = new TreeMap<>();
+    private final TreeMap<Long, Control.Start> waiting = new TreeMap<>();
+    private final TreeMap<Long, Control.Start> quarantined = new TreeMap<>();
+    /** Groups that this host waits to become a member of. */
+    private final TreeSet<Long> expected = new TreeSet<>();
+    /** Those of them that have spoken to this host: its start is on the way, or has failed. */
+    private final TreeSet<Long> invited = new TreeSet<>();
+
+    private final ArrayList<Stopping> stopping = new ArrayList<>(0);
+    private final ArrayList<Control.Stop> leaving = new ArrayList<>(0);
+    /** What the host was promised for its orders and has not got yet. */
+    private final ArrayList<CompletableFuture<?>> promised = new ArrayList<>(0);
+
+    private @Nullable String fenced;
+
+    public Lifecycle(
+            Host host,
+            Timers timers,
+            ActiveReplicas groups,
+            PendingWrites writes,
+            ReplicaServices services,
+            SnapshotSaves saves,
+            RaftObserver observer,
+            Consumer<Request> place) {
+        this.host = host;
+        this.timers = timers;
+        this.groups = groups;
+        this.writes = writes;
+        this.services = services;
+        this.observer = observer;
+        this.installs = new SnapshotInstaller(
+                host.transfers(), host.events(), groups, writes, services, saves, this::startCaretaker, place);
+    }
+
+    /** The start that has not led to a replica yet, or never will; null if there is none of that group. */
+    Control.@Nullable Start early(long groupId) {
+        Control.Start start = waiting.get(groupId);
+        start = start != null ? start : bootstrapping.get(groupId);
+        return start != null ? start : quarantined.get(groupId);
+    }
+
+    /** The replica that waits for other founders; null if none of that group does. */
+    @Nullable
+    ReplicaHandle waiting(long groupId) {
+        Control.Start start = waiting.get(groupId);
+        return start == null ? null : start.handle();
+    }
+
+    /** This host waits to become a member of the group. */
+    public void expect(long groupId) {
+        expected.add(groupId);
+        invited.remove(groupId);
+    }
+
+    /** True if a replica of the group will be here, which is not yet. */
+    boolean isExpected(long groupId) {
+        return expected.contains(groupId) || installs.isUnderWay(groupId);
+    }
+
+    /** A message for a replica that is not here: it may be an invitation. */
+    public void onStranger(Message message, String fromHost, long fromStore) {
+        if (!expected.isEmpty()
+                && message instanceof Message.Invite invite
+                && host.pins().isOwn(invite.store())
+                && fenced == null
+                && expected.contains(message.groupId())
+                && invited.add(message.groupId())) {
+            Invitation invitation = new Invitation(
+                    message.groupId(), message.groupUid(), message.to(), message.from(), fromHost, fromStore);
+            if (!host.transfers().recover(() -> host.events().onInvited(invitation))) {
+                invited.remove(message.groupId()); // the leader repeats its invitation
+            }
+        }
+    }
+
+    // ---- start ------------------------------------------------------------------------------------------------------
+
+    public void start(Control.Start start) {
+        long groupId = start.handle().config().groupId();
+        expected.remove(groupId);
+        invited.remove(groupId);
+        if (installs.isUnderWay(groupId)) {
+            replaceCaretaker(start);
+            return;
+        }
+        String quarantine = start.quarantine();
+        if (quarantine != null) {
+            quarantined.put(groupId, start);
+            start.handle().publishQuarantine(quarantine);
+            return;
+        }
+        if (start.bootstrap() == null) {
+            start.records().forEach(writes::add);
+            admit(start);
+            return;
+        }
+        bootstrapping.put(groupId, start);
+        writes.add(start.bootstrap());
+        start.records().forEach(writes::add);
+        writes.whenDurable(() -> {
+            if (bootstrapping.remove(groupId, start)) {
+                admit(start);
+            }
+        });
+    }
+
+    private void admit(Control.Start start) {
+        List<String> missing = host.pins().missing(start.waitFor());
+        if (missing.isEmpty()) {
+            run(start);
+            return;
+        }
+        start.handle()
+                .publishRole(
+                        "waiting",
+                        "waiting: these founders' hosts have not yet met this host's store: " + missing
+                                + "; all founders must be up once");
+        waiting.put(start.handle().config().groupId(), start);
+    }
+
+    /** Starts what waited for hosts that have met ours since. */
+    public void onPinsChanged() {
+        List<Control.Start> all = new ArrayList<>(waiting.values());
+        waiting.clear();
+        all.forEach(this::admit);
+    }
+
+    private void run(Control.Start start) {
+        ReplicaHandle handle = start.handle();
+        if (fenced != null) {
+            handle.publishRole("failed", "failed: " + fenced);
+            return;
+        }
+        RaftNode raft = protocol(handle, start.start(), true);
+        if (raft == null) {
+            return;
+        }
+        Replica replica = replica(handle, raft);
+        add(replica);
+        if (isAlone(replica) || (start.bootstrap() != null && isFirstToStand(handle))) {
+            groups.input(replica, new LocalInput.Campaign());
+        }
+    }
+
+    /** Null, and said so, if it is to begin with what contradicts itself. */
+    private @Nullable RaftNode protocol(ReplicaHandle handle, InitialState from, boolean mayCampaign) {
+        try {
+            return new RaftNode(raftConfig(handle, mayCampaign), from, host.random(), observer, timers.protocolNowNs());
+        } catch (ProtocolError e) {
+            LOG.error("{} cannot start", handle.key(), e);
+            handle.publishRole("failed", "failed: " + e.getMessage());
+            return null;
+        }
+    }
+
+    private Replica replica(ReplicaHandle handle, RaftNode raft) {
+        return new Replica(handle, raft, services, batcher, host.random().nextLong() >>> READ_ID_ROOM_BITS);
+    }
+
+    private void add(Replica replica) {
+        groups.add(replica);
+        replica.publishStatus(timers.protocolNowNs());
+        groups.touch(replica);
+    }
+
+    private RaftConfig raftConfig(ReplicaHandle handle, boolean mayCampaign) {
+        GroupConfig group = handle.config();
+        EngineConfig engine = host.config();
+        return new RaftConfig(
+                new ReplicaKey(group.groupId(), group.replicaId()),
+                handle.groupUid(),
+                TimeUnit.MILLISECONDS.toNanos(group.electionTimeoutMs()),
+                true,
+                true,
+                engine.maxInflightBytes(),
+                engine.maxInflightMessages(),
+                Limits.MAX_MESSAGE_BYTES,
+                engine.cachedBytesPerGroup(),
+                mayCampaign);
+    }
+
+    /** Nobody else votes: there is no leader to wait for. */
+    private static boolean isAlone(Replica replica) {
+        Membership now = replica.raft().membership();
+        return !now.isJoint()
+                && now.voters().size() == 1
+                && now.voters().containsKey(replica.key().replicaId());
+    }
+
+    /**
+     * Somebody has to stand first in a new group: one founder, picked by the group's id so that leaderships spread, does at
+     * once what all would do after their election timeouts.
+     */
+    private static boolean isFirstToStand(ReplicaHandle handle) {
+        List<Long> voters = new ArrayList<>(handle.membership().voters().keySet());
+        int first = Math.floorMod(handle.config().groupId(), voters.size());
+        return voters.get(first) == handle.config().replicaId();
+    }
+
+    // ---- a snapshot takes the place of the log ----------------------------------------------------------------------
+
+    /** Replicas that go on from a snapshot of another host. */
+    public SnapshotInstaller installs() {
+        return installs;
+    }
+
+    private void startCaretaker(ReplicaHandle handle, InitialState from, String words) {
+        RaftNode raft = protocol(handle, from, false);
+        if (raft == null) {
+            return;
+        }
+        Replica caretaker = replica(handle, raft);
+        caretaker.takeCareOnly(words);
+        add(caretaker);
+    }
+
+    /** The state machine has recovered: its replica takes the place of the caretaker, whose log it goes on with. */
+    private void replaceCaretaker(Control.Start start) {
+        long groupId = start.handle().config().groupId();
+        Replica caretaker = installs.end(groupId);
+        if (caretaker == null || caretaker.failure() != null) {
+            String words = caretaker == null
+                    ? "its protocol cannot start"
+                    : caretaker.handle().words();
+            start.handle()
+                    .publishRole(
+                            caretaker == null
+                                    ? "failed"
+                                    : caretaker.handle().status().role(),
+                            words);
+            if (caretaker != null) {
+                groups.add(caretaker);
+            }
+            return;
+        }
+        caretaker.handle().retire();
+        InitialState from =
+                caretaker.raft().restart().withAppliedIndex(start.start().appliedIndex());
+        Control.Start next = new Control.Start(start.handle(), from, null, List.of(), List.of(), null);
+        bootstrapping.put(groupId, next);
+        start.records().forEach(writes::add);
+        writes.afterAll(() -> {
+            if (bootstrapping.remove(groupId, next)) {
+                run(next);
+            }
+        });
+    }
+
+    // ---- stop -------------------------------------------------------------------------------------------------------
+
+    public void stop(Control.Stop stop) {
+        promise(stop.done());
+        expected.remove(stop.groupId());
+        invited.remove(stop.groupId());
+        Control.Start early = takeEarly(stop.groupId());
+        if (early != null) {
+            early.handle().retire();
+        }
+        if (installs.answers(stop)) {
+            return;
+        }
+        Replica replica =
+                installs.isUnderWay(stop.groupId()) ? installs.cancel(stop.groupId()) : groups.remove(stop.groupId());
+        if (replica == null) {
+            leave(stop, false, () -> early == null ? null : early.start());
+            return;
+        }
+        replica.failPending(ActiveReplicas.stopped(replica.key().toString()));
+        replica.handle().retire();
+        replica.handle().machine().stopSaving();
+        stopping.add(new Stopping(replica, stop));
+        finishStops();
+    }
+
+    /** Whoever holds this future is answered in any case, also when the host closes before that. */
+    private void promise(CompletableFuture<?> future) {
+        promised.removeIf(CompletableFuture::isDone);
+        promised.add(future);
+    }
+
+    private Control.@Nullable Start takeEarly(long groupId) {
+        Control.Start one = waiting.remove(groupId);
+        Control.Start other = bootstrapping.remove(groupId);
+        Control.Start third = quarantined.remove(groupId);
+        return one != null ? one : other != null ? other : third;
+    }
+
+    /** Work on another thread has ended, perhaps the last of a replica that stops. */
+    public void finishStops() {
+        installs.onWorkEnded();
+        stopping.removeIf(entry -> {
+            if (entry.replica.isBusy()) {
+                return false;
+            }
+            // One that failed may have in memory what it never wrote.
+            leave(
+                    entry.stop,
+                    entry.replica.handle().isRemoved(),
+                    () -> entry.replica.failure() == null ? entry.replica.raft().restart() : null);
+            return true;
+        });
+    }
+
+    /**
+     * Ends a stop when what the replica wrote is durable, of one that was removed also the note of that, which is written behind all else. A store that is fenced ends it at once, with
+     * nothing to go on from.
+     */
+    private void leave(Control.Stop stop, boolean removed, Supplier<@Nullable InitialState> restart) {
+        if (fenced != null) {
+            services.settle(() -> stop.done().complete(null));
+            return;
+        }
+        leaving.add(stop);
+        Runnable end = () -> {
+            leaving.remove(stop);
+            InitialState found = restart.get();
+            services.settle(() -> stop.done().complete(found));
+        };
+        writes.afterAll(removed ? () -> writes.afterAll(end) : end);
+    }
+
+    // ---- the host ---------------------------------------------------------------------------------------------------
+
+    /** The store is fenced: nothing starts any more, and what leaves waits for no write. */
+    public void onFenced(String reason) {
+        fenced = reason;
+        installs.onFenced(reason);
+        leaving.forEach(stop -> services.settle(() -> stop.done().complete(null)));
+        leaving.clear();
+    }
+
+    /** No turn will come any more. */
+    public void end(FlotillaException cause) {
+        stopping.clear();
+        promised.forEach(future -> future.completeExceptionally(cause));
+        promised.clear();
+    }
+
+    /** Tells how many come and go. */
+    public void tell(Gauges load) {
+        load.add("starts_and_stops", waiting.size() + bootstrapping.size() + stopping.size() + leaving.size());
+    }
+}

@@ -1,0 +1,86 @@
+package io.flotilla.engine.log;
+
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.LocalInput;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.replica.Replica;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the logs of one step worker's replicas short: on-disk machines sync, one after another, and logs forget what those have synced and every member
+ * has. Leaders tell how far that is, for machines in memory as well, whose replicas forget by themselves what is in a snapshot. Owned by the worker.
+ */
+public final class Compaction {
+    private static final Logger LOG = LoggerFactory.getLogger(Compaction.class);
+
+    /** On a full disk a sync fails every few seconds: after so long without, the next one is news. */
+    private static final long NEWS_NS = TimeUnit.MINUTES.toNanos(1);
+
+    private final ActiveReplicas groups;
+    private final Timers timers;
+    private final PeerIncarnations pins;
+    private final SyncQueue syncs = new SyncQueue();
+
+    /** When a machine last found no space. */
+    private long fullNs;
+
+    public Compaction(ActiveReplicas groups, Timers timers, PeerIncarnations pins) {
+        this.pins = pins;
+        this.groups = groups;
+        this.timers = timers;
+        this.fullNs = timers.protocolNowNs() - NEWS_NS;
+    }
+
+    /** Looks at every log. */
+    public void run() {
+        groups.leaders().recordStores(pins.stores());
+        boolean newRound = syncs.isEmpty();
+        for (int i = 0; i < groups.count(); i++) {
+            Replica replica = groups.get(i);
+            if (replica.failure() != null || replica.isRecovering()) {
+                continue;
+            }
+            if (replica.keepsOwnState()) {
+                compact(replica, newRound);
+            } else if (replica.raft().role() == RoleKind.LEADER
+                    && replica.raft().matchedByAll() < replica.raft().lastIndex()) {
+                groups.input(replica, new LocalInput.MatchDue());
+            }
+        }
+        syncs.next(groups, timers.protocolNowNs());
+    }
+
+    private void compact(Replica replica, boolean newRound) {
+        if (replica.raft().role() == RoleKind.LEADER) {
+            groups.input(replica, new LocalInput.MatchDue());
+        }
+        if (newRound) {
+            syncs.add(replica);
+        }
+        groups.touch(replica);
+        long index = replica.compactable();
+        if (index >= replica.raft().firstIndex()) {
+            groups.input(replica, new LocalInput.Compact(index));
+        }
+    }
+
+    /** The sync of a machine has ended, well or not. {@code problem} says why there was no space for it; null if there was. */
+    public void onSynced(Replica replica, @Nullable String problem) {
+        long nowNs = timers.protocolNowNs();
+        if (problem != null) {
+            if (nowNs - fullNs >= NEWS_NS) {
+                LOG.warn(
+                        "state machines cannot be synced now and keep their logs meanwhile, {} the first: {}",
+                        replica.key(),
+                        problem);
+            }
+            fullNs = nowNs;
+        }
+        syncs.onEnd(replica, groups, nowNs);
+    }
+}

@@ -1,0 +1,55 @@
+package io.flotilla.engine.log;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.replica.ReplicaServices;
+import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
+
+/** The small records that the host wants to be durable, and who waits for that. Owned by the step worker. */
+public final class RecordWrites {
+    private final PendingWrites writes;
+    private final ReplicaServices services;
+    /** On their way to the store. */
+    private final ArrayList<Control.Save> saving = new ArrayList<>(0);
+
+    private @Nullable String fenced;
+
+    public RecordWrites(PendingWrites writes, ReplicaServices services) {
+        this.writes = writes;
+        this.services = services;
+    }
+
+    public void save(Control.Save save) {
+        String reason = fenced;
+        if (reason != null) {
+            fail(save, Outcome.NOT_APPLIED, reason);
+            return;
+        }
+        writes.add(save.write());
+        saving.add(save);
+        writes.whenDurable(() -> {
+            saving.remove(save);
+            save.durable().complete(null);
+        });
+    }
+
+    /** The store is fenced and makes nothing durable any more. */
+    public void onFenced(String reason) {
+        fenced = reason;
+        saving.forEach(save -> fail(save, Outcome.UNKNOWN, reason));
+        saving.clear();
+    }
+
+    private void fail(Control.Save save, Outcome outcome, String reason) {
+        FlotillaException cause = new FlotillaException.Unavailable(outcome, reason, null);
+        services.settle(() -> save.durable().completeExceptionally(cause));
+    }
+
+    /** No turn will come any more. */
+    public void end(FlotillaException cause) {
+        saving.forEach(save -> save.durable().completeExceptionally(cause));
+        saving.clear();
+    }
+}

@@ -1,0 +1,267 @@
+package io.flotilla.engine.routing;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.Routing;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.RequestCodec;
+import io.flotilla.config.Limits;
+import io.flotilla.engine.identity.Peers;
+import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.model.KnownStores;
+import io.flotilla.model.LocalInput;
+import io.flotilla.replica.MembershipTargets;
+import io.flotilla.replica.ProposalBatcher;
+import io.flotilla.replica.ProposalLimit;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.PartRequest;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.Request;
+import io.flotilla.request.TransferRequest;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import org.agrona.collections.LongArrayList;
+
+/**
+ * Passes requests on to the host where the leader is: those of callers here go out once, and wait for their answer in {@link PendingForwards}; those of other hosts
+ * become requests here, whose results go back. Owned by the step worker.
+ */
+public final class RequestForwarder {
+    /** Serves a peer's request for a snapshot chunk. */
+    @FunctionalInterface
+    public interface ChunkHandler {
+        void accept(HostRequest.SnapshotPart part, String toHost, Replica replica);
+    }
+
+    private final ActiveReplicas groups;
+    private final Timers timers;
+    private final Inbox inbox;
+    private final Outbound outbound;
+    private final CallbackExecutor userCode;
+    private final PendingForwards forwards;
+    private final Peers peers;
+    private final ChunkHandler chunks;
+    private final Consumer<Request> place;
+    private final BiPredicate<Request, FlotillaException> holdBack;
+
+    /**
+     * @param place gets the requests of other hosts
+     * @param holdBack takes requests that are about to fail and had better wait
+     */
+    public RequestForwarder(
+            ActiveReplicas groups,
+            Timers timers,
+            Inbox inbox,
+            Outbound outbound,
+            CallbackExecutor userCode,
+            PendingForwards forwards,
+            Peers peers,
+            ChunkHandler chunks,
+            Consumer<Request> place,
+            BiPredicate<Request, FlotillaException> holdBack) {
+        this.groups = groups;
+        this.timers = timers;
+        this.inbox = inbox;
+        this.outbound = outbound;
+        this.userCode = userCode;
+        this.forwards = forwards;
+        this.peers = peers;
+        this.chunks = chunks;
+        this.place = place;
+        this.holdBack = holdBack;
+    }
+
+    // ---- to other hosts ---------------------------------------------------------------------------------------------
+
+    /** Sends a proposal; what {@code origin} admitted is given back with its answer. */
+    public void send(Proposal proposal, String leaderHost, ReplicaHandle origin) {
+        send(proposal, leaderHost, origin.groupUid(), origin.limit());
+    }
+
+    /** As {@link #send(Proposal, String, ReplicaHandle)}, whether there is a replica here or not. */
+    public void send(Proposal proposal, String leaderHost, long groupUid, ProposalLimit origin) {
+        long requestId = forwards.add(leaderHost, proposal, origin);
+        outbound.send(
+                leaderHost,
+                new HostRequest.Propose(
+                        requestId, proposal.groupId(), groupUid, timeoutMs(proposal), proposal.payload()));
+    }
+
+    public void send(TransferRequest transfer, String leaderHost, ReplicaHandle origin) {
+        long requestId = forwards.add(leaderHost, transfer, origin);
+        outbound.send(
+                leaderHost,
+                new HostRequest.Transfer(
+                        requestId, transfer.groupId(), origin.groupUid(), timeoutMs(transfer), transfer.target()));
+    }
+
+    public void send(PartRequest part, String host, ReplicaHandle origin) {
+        long requestId = forwards.add(host, part, origin);
+        outbound.send(
+                host,
+                new HostRequest.SnapshotPart(
+                        requestId,
+                        part.groupId(),
+                        origin.groupUid(),
+                        timeoutMs(part),
+                        part.source(),
+                        part.index(),
+                        part.checksum(),
+                        part.offset()));
+    }
+
+    private int timeoutMs(Request request) {
+        return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (request.deadlineNs() - timers.nowNs()) / 1_000_000));
+    }
+
+    public void onResponse(HostResponse response, String fromHost) {
+        forwards.onResponse(response, fromHost, this::settle, this::fail);
+    }
+
+    /** Tells a caller, or the engine itself, which waits for parts of snapshots. */
+    private void settle(Request request, Runnable result) {
+        if (request instanceof PartRequest) {
+            result.run();
+        } else {
+            userCode.run(result);
+        }
+    }
+
+    private void fail(Request request, FlotillaException cause) {
+        if (!holdBack.test(request, cause)) {
+            settle(request, () -> request.future().completeExceptionally(cause));
+        }
+    }
+
+    /** That host will not answer what was sent to it, or its answers will not come. */
+    public void onLost(String hostId) {
+        forwards.takeSentTo(hostId).forEach(request -> fail(request, PendingForwards.lost(hostId)));
+    }
+
+    /** The transport did not take these requests. */
+    public void onUnsent(LongArrayList requestIds) {
+        forwards.takeUnsent(requestIds).forEach(request -> fail(request, PendingForwards.unsent(request.groupId())));
+    }
+
+    /** Tells the callers whose deadline has passed. */
+    public void checkDeadlines() {
+        for (Request request : forwards.takeLate(timers.nowNs())) {
+            fail(
+                    request,
+                    new FlotillaException.DeadlineExceeded(
+                            Outcome.UNKNOWN, "no answer of the leader's host before the deadline"));
+        }
+    }
+
+    /** Requests that wait for an answer. */
+    public int count() {
+        return forwards.count();
+    }
+
+    /** No turn will come any more. */
+    public void end(FlotillaException cause) {
+        forwards.takeAll().forEach(request -> request.future().completeExceptionally(cause));
+    }
+
+    // ---- from other hosts -------------------------------------------------------------------------------------------
+
+    /** A replica here leads, or so that host believes. */
+    public void accept(HostRequest request, String fromHost) {
+        Replica replica = groups.find(request.groupId(), request.groupUid());
+        boolean needsLeader = request instanceof HostRequest.Propose || request instanceof HostRequest.Transfer;
+        if (replica == null || (needsLeader && replica.failure() != null)) {
+            refuse(request, fromHost, new FlotillaException.NoLeader(request.groupId()));
+        } else if (request instanceof HostRequest.Propose propose) {
+            accept(propose, fromHost, replica.handle());
+        } else if (request instanceof HostRequest.Transfer transfer) {
+            accept(transfer, fromHost);
+        } else if (request instanceof HostRequest.SnapshotPart part) {
+            chunks.accept(part, fromHost, replica);
+        } else if (request instanceof HostRequest.SnapshotWanted wanted && replica.failure() == null) {
+            replica.onSnapshotWanted(wanted, fromHost);
+            groups.touch(replica);
+        } else if (request instanceof HostRequest.SnapshotHeld held && replica.failure() == null) {
+            replica.onSnapshotHeld(held, fromHost, timers.nowNs());
+        } else if (request instanceof HostRequest.Reconfigure reconfigure && replica.failure() == null) {
+            accept(reconfigure, replica);
+        }
+    }
+
+    private void accept(HostRequest.Reconfigure change, Replica replica) {
+        KnownStores stores = peers.stores();
+        if ((!change.isConditional() || change.expectedIndex() == replica.raft().membershipIndex())
+                && peers.olderHost(change.target().keySet()) == null
+                && MembershipTargets.problem(replica.raft().membership(), change.target(), stores) == null) {
+            groups.input(replica, new LocalInput.Reconfigure(change.target(), stores));
+        }
+    }
+
+    private void accept(HostRequest.Propose propose, String fromHost, ReplicaHandle handle) {
+        Proposal proposal = new Proposal(propose.groupId(), propose.payload(), timeoutNs(propose), Routing.LOCAL_ONLY);
+        var unused = proposal.whenComplete((result, cause) -> {
+            if (cause != null) {
+                refuse(propose, fromHost, cause);
+            } else if (result.data() != null && result.data().length > RequestCodec.MAX_RESULT_BYTES) {
+                refuse(
+                        propose,
+                        fromHost,
+                        new FlotillaException.ResultUnavailable("the command was applied at index " + result.index()
+                                + ", but its result of " + result.data().length + " bytes exceeds the limit of "
+                                + RequestCodec.MAX_RESULT_BYTES
+                                + " for forwarded proposals; fetch large values with a read"));
+            } else {
+                answer(
+                        fromHost,
+                        new HostResponse.ProposeOk(
+                                propose.requestId(), result.index(), result.term(), result.value(), result.data()));
+            }
+        });
+        if (propose.payload().length > Limits.MAX_PAYLOAD_BYTES) {
+            proposal.completeExceptionally(
+                    new FlotillaException.PayloadTooBig(propose.payload().length, Limits.MAX_PAYLOAD_BYTES));
+        } else if (handle.admit(ProposalBatcher.weight(proposal))) {
+            proposal.start(timers.nowNs());
+            place.accept(proposal);
+        } else {
+            proposal.completeExceptionally(handle.busy());
+        }
+    }
+
+    private void accept(HostRequest.Transfer transfer, String fromHost) {
+        TransferRequest asked = new TransferRequest(transfer.groupId(), transfer.target(), timeoutNs(transfer), true);
+        var unused = asked.whenComplete((nothing, cause) -> {
+            if (cause != null) {
+                refuse(transfer, fromHost, cause);
+            } else {
+                answer(fromHost, new HostResponse.TransferOk(transfer.requestId()));
+            }
+        });
+        asked.start(timers.nowNs());
+        place.accept(asked);
+    }
+
+    private void refuse(HostRequest request, String fromHost, Throwable cause) {
+        answer(fromHost, ForwardedFailure.toResponse(request.requestId(), cause));
+    }
+
+    /** Whoever completes a request answers it, on any thread: the answer leaves with this turn of the worker, or else with the next. */
+    private void answer(String fromHost, HostResponse response) {
+        if (outbound.isInTurn()) {
+            outbound.send(fromHost, response);
+        } else {
+            inbox.report(new WorkerEvent.Answer(fromHost, response));
+        }
+    }
+
+    private static long timeoutNs(HostRequest request) {
+        return TimeUnit.MILLISECONDS.toNanos(request.timeoutMs());
+    }
+}

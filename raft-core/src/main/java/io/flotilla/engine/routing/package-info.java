@@ -1,0 +1,5 @@
+/** Forwarding requests to a group's leader, with or without a local replica. */
+@NullMarked
+package io.flotilla.engine.routing;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,64 @@
+package io.flotilla.engine.runtime;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.replica.Completions;
+import io.flotilla.request.Request;
+import java.util.ArrayList;
+
+/**
+ * Runs what may run user code, such as the completion of callers: on the executor that they configured, or on apply threads; on the step worker only if
+ * the user asked for that. Owned by the worker, which keeps what the apply threads have no room for.
+ */
+public final class CallbackExecutor {
+    private final Completions completions;
+    private final ApplyPool applyPool;
+    private final boolean applyWithStep;
+    private final ArrayList<Runnable> waiting = new ArrayList<>();
+
+    public CallbackExecutor(Completions completions, ApplyPool applyPool, boolean applyWithStep) {
+        this.completions = completions;
+        this.applyPool = applyPool;
+        this.applyWithStep = applyWithStep;
+    }
+
+    public void run(Runnable work) {
+        if (completions.handOver(work)) {
+            return;
+        }
+        if (applyWithStep) {
+            work.run();
+        } else {
+            runOnPool(work);
+        }
+    }
+
+    /** Fails a request, which tells its caller. */
+    public void fail(Request request, FlotillaException cause) {
+        run(() -> request.future().completeExceptionally(cause));
+    }
+
+    /** Runs {@code work} on an apply thread. */
+    public void runOnPool(Runnable work) {
+        if (!waiting.isEmpty() || !applyPool.offer(work)) {
+            waiting.add(work);
+        }
+    }
+
+    /** Offers again what waits. */
+    public void retry() {
+        if (!waiting.isEmpty()) {
+            waiting.removeIf(work -> applyPool.offer(work));
+        }
+    }
+
+    /** Pieces of work that wait here for room. */
+    public int waiting() {
+        return waiting.size();
+    }
+
+    /** What waits will not run: its callers are told. */
+    public void abandon(FlotillaException cause) {
+        waiting.forEach(work -> ApplyPool.abandon(work, cause));
+        waiting.clear();
+    }
+}

@@ -1,0 +1,24 @@
+package io.flotilla.engine.runtime;
+
+import io.flotilla.FlotillaException;
+import org.agrona.DirectBuffer;
+
+/** The flag without which Agrona cannot reach memory: a JVM that lacks it is refused before anything of it fails. */
+public final class JvmFlags {
+    private static final String NEEDED = "jdk.internal.misc";
+
+    private JvmFlags() {}
+
+    /** @throws FlotillaException.InvalidRequest naming the flag, if this JVM was started without it */
+    public static void require() {
+        if (!isOpenTo(DirectBuffer.class.getModule())) {
+            throw new FlotillaException.InvalidRequest("this JVM was started without the flag that Flotilla needs:"
+                    + " --add-opens java.base/jdk.internal.misc=ALL-UNNAMED (for a runnable jar, the line Add-Opens:"
+                    + " java.base/jdk.internal.misc in its manifest)");
+        }
+    }
+
+    static boolean isOpenTo(Module module) {
+        return Object.class.getModule().isExported(NEEDED, module);
+    }
+}

@@ -1,0 +1,5 @@
+/** Threads, pools, and the default clock, random source and directory lock. */
+@NullMarked
+package io.flotilla.engine.runtime;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,230 @@
+package io.flotilla.engine.snapshot;
+
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.engine.routing.RequestForwarder;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Download;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.model.Message.SnapshotOffer;
+import io.flotilla.replica.Replica;
+import io.flotilla.request.PartRequest;
+import io.flotilla.snapshot.CorruptSnapshotException;
+import io.flotilla.snapshot.IncomingSnapshot;
+import io.flotilla.snapshot.SnapshotHeader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches the snapshots that leaders offer to replicas of one step worker. Owned by the worker.
+ *
+ * <pre>
+ *   offered ──▶ a part is asked for ──▶ stored ──▶ the next … the last: whole, durable and verified ──▶ {@link SnapshotInstaller}
+ *                     │                   │
+ *                     └─ did not come ────┴─ spoiled, or no space ──▶ rests ──▶ offered again: the same file goes on, any other begins anew
+ * </pre>
+ */
+public final class SnapshotFetcher {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
+
+    /** A part that has not come by then is not waited for; the leader offers its snapshot again. */
+    private static final long PART_TIMEOUT_NS = 10_000_000_000L;
+
+    /** What rests for so long is deleted. */
+    private static final long REST_NS = 600_000_000_000L;
+
+    private final SnapshotTransfers transfers;
+    private final Inbox inbox;
+    private final Timers timers;
+    private final ActiveReplicas groups;
+    private final RequestForwarder forwarding;
+    private final SnapshotInstaller installs;
+    private final TreeMap<Long, Download> byGroup = new TreeMap<>();
+
+    public SnapshotFetcher(
+            SnapshotTransfers transfers,
+            Inbox inbox,
+            Timers timers,
+            ActiveReplicas groups,
+            RequestForwarder forwarding,
+            SnapshotInstaller installs) {
+        this.transfers = transfers;
+        this.inbox = inbox;
+        this.timers = timers;
+        this.groups = groups;
+        this.forwarding = forwarding;
+        this.installs = installs;
+    }
+
+    /** Begins to fetch, or goes on, unless that is under way, or as many are as may be: the offer comes again. */
+    public void begin(Replica replica, SnapshotOffer offer, String fromHost) {
+        Download known = byGroup.get(offer.groupId());
+        if (!groups.isHere(replica)
+                || replica.isRecovering()
+                || (known != null && (known.isUnderWay() || known.isPausing(timers.nowNs())))
+                || !transfers.taken().take(slotOf(replica), timers.nowNs())) {
+            return;
+        }
+        if (known != null && known.isContinuedBy(replica, offer)) {
+            known.resume(offer, fromHost);
+            askForNext(known);
+            return;
+        }
+        String name = offer.groupId() + "-" + replica.key().replicaId() + "-" + offer.index() + "-"
+                + Long.toHexString(offer.checksum());
+        Download download = new Download(
+                replica,
+                offer,
+                fromHost,
+                new IncomingSnapshot(transfers.storage(), name, offer.length(), offer.checksum()),
+                known);
+        byGroup.put(offer.groupId(), download);
+        LOG.info(
+                "{} fetches a snapshot of {} bytes up to index {} from host {}",
+                replica.key(),
+                offer.length(),
+                offer.index(),
+                fromHost);
+        askForNext(download);
+    }
+
+    private void askForNext(Download download) {
+        long received = download.file.received();
+        download.replica.handle().publishFetched(received);
+        download.replica.note("fetches a snapshot from host " + download.fromHost() + ": " + received + " of "
+                + download.offer().length() + " bytes");
+        var unused = ask(download, received).whenComplete((bytes, cause) -> {
+            if (bytes != null) {
+                transfers.run(() -> store(download, bytes));
+            } else {
+                rest(download, false, "a part did not come: " + (cause == null ? "" : cause.getMessage()));
+            }
+        });
+    }
+
+    /** Completed by this worker. */
+    private PartRequest ask(Download download, long offset) {
+        SnapshotOffer offer = download.offer();
+        PartRequest part = new PartRequest(
+                offer.groupId(), offer.from(), offer.index(), offer.checksum(), offset, PART_TIMEOUT_NS);
+        part.start(timers.nowNs());
+        forwarding.send(part, download.fromHost(), download.replica.handle());
+        return part;
+    }
+
+    /** On a thread for files. */
+    private void store(Download download, byte[] bytes) {
+        IOException failure = null;
+        try {
+            download.clear();
+            download.file.add(bytes);
+        } catch (IOException e) {
+            failure = e;
+        } catch (RuntimeException e) { // a storage of the user's
+            failure = new IOException(e);
+        }
+        inbox.report(new WorkerEvent.PartStored(download, failure));
+    }
+
+    /** A part is on disk, or is not. */
+    public void onStored(Download download, @Nullable IOException failure) {
+        Replica replica = download.replica;
+        if (byGroup.get(download.offer().groupId()) != download || !groups.isHere(replica)) {
+            forget(download);
+        } else if (failure != null) {
+            rest(download, true, failure.toString());
+            if (failure instanceof CorruptSnapshotException) {
+                var unused = ask(download, download.offer().length()); // that host looks at its file
+            }
+        } else if (download.file.header() == null) {
+            download.onProgress();
+            var unused = transfers.taken().take(slotOf(replica), timers.nowNs());
+            askForNext(download);
+        } else {
+            onWhole(download, download.file.header());
+        }
+    }
+
+    private void onWhole(Download download, SnapshotHeader header) {
+        Replica replica = download.replica;
+        SnapshotOffer offer = download.offer();
+        String stranger = strangerTo(replica, offer, header);
+        if (stranger != null) {
+            LOG.error("{} was sent a snapshot that is {}: {}", replica.key(), stranger, header);
+            rest(download, true, "it was " + stranger);
+            transfers.run(download.file::discard);
+        } else if (replica.failure() != null || !replica.raft().lacks(header.index(), header.term())) {
+            // While it came, the log got there by itself, and others may count on that.
+            forget(download);
+        } else {
+            byGroup.remove(offer.groupId());
+            transfers.taken().give(slotOf(replica));
+            SnapshotRecord record = new SnapshotRecord(
+                    header.groupId(),
+                    header.groupUid(),
+                    download.file.name(),
+                    header.index(),
+                    header.term(),
+                    header.commandIndex(),
+                    offer.length(),
+                    offer.checksum(),
+                    true);
+            installs.begin(replica, header, record);
+        }
+    }
+
+    private static @Nullable String strangerTo(Replica replica, SnapshotOffer offer, SnapshotHeader header) {
+        if (header.groupId() != replica.key().groupId() || header.groupUid() != replica.groupUid()) {
+            return "of another group";
+        } else if (header.kindCode() != replica.handle().machine().kind().code()) {
+            return "of another kind of state machine";
+        }
+        return header.index() != offer.index() || header.term() != offer.indexTerm() ? "not what was offered" : null;
+    }
+
+    private void rest(Download download, boolean spoiled, String why) {
+        if (byGroup.get(download.offer().groupId()) != download) {
+            return;
+        }
+        Replica replica = download.replica;
+        download.rest(spoiled, timers.nowNs());
+        transfers.taken().give(slotOf(replica));
+        replica.note("needs a snapshot, and tries again: " + why);
+        LOG.warn("{} did not get its snapshot, and tries again: {}", replica.key(), why);
+    }
+
+    /** Lets go of what nobody goes on with. */
+    public void lookAround() {
+        for (Download download : new ArrayList<>(byGroup.values())) {
+            if (!download.isUnderWay()
+                    && (download.restsForNs(timers.nowNs()) > REST_NS || !groups.isHere(download.replica))) {
+                forget(download);
+            }
+        }
+    }
+
+    private void forget(Download download) {
+        if (byGroup.remove(download.offer().groupId(), download)) {
+            transfers.taken().give(slotOf(download.replica));
+            download.replica.note(null);
+        }
+        transfers.run(() -> {
+            download.clear();
+            download.file.discard();
+        });
+    }
+
+    /** No turn will come any more: what has come is deleted at the next start. */
+    public void end() {
+        byGroup.clear();
+    }
+
+    private static String slotOf(Replica replica) {
+        return replica.key().toString();
+    }
+}

@@ -1,0 +1,163 @@
+package io.flotilla.engine.snapshot;
+
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Counters;
+import io.flotilla.engine.worker.Gauges;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.SaveWork;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.model.LocalInput;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.SaveTask;
+import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.WriteBatch;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The snapshots that replicas of one step worker have under way: from a snapshot thread to the record in the log store, and the file that the new one replaces.
+ * Owned by the worker.
+ */
+public final class SnapshotSaves {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotSaves.class);
+
+    private final SaveThreads saveThreads;
+    private final SnapshotStorage snapshotStorage;
+    private final Inbox inbox;
+    private final ActiveReplicas groups;
+    private final PendingWrites writes;
+    private final Counters counters;
+    /** Replicas that wait for a thread. */
+    private final ArrayDeque<Replica> waiting = new ArrayDeque<>(1);
+
+    public SnapshotSaves(
+            SaveThreads saveThreads,
+            SnapshotStorage snapshotStorage,
+            Inbox inbox,
+            ActiveReplicas groups,
+            PendingWrites writes,
+            Counters counters) {
+        this.saveThreads = saveThreads;
+        this.snapshotStorage = snapshotStorage;
+        this.inbox = inbox;
+        this.groups = groups;
+        this.writes = writes;
+        this.counters = counters;
+    }
+
+    /** Takes a thread for the replica; false if none is free, and then the replica acts again when one may be. */
+    public boolean takeThread(Replica replica) {
+        if (saveThreads.take()) {
+            return true;
+        }
+        if (replica.listAsSaver(true)) {
+            waiting.add(replica);
+        }
+        return false;
+    }
+
+    public void begin(SaveTask task) {
+        saveThreads.run(new SaveWork(task, saveThreads, inbox));
+    }
+
+    /** The state is captured: updates go on beside the rest. */
+    public void onCaptured(SaveTask task) {
+        task.replica().onCaptured();
+        groups.touchIfHere(task.replica());
+    }
+
+    /** A thread is done with a save. */
+    public void onSaved(SaveWork work, long nowNs) {
+        SaveTask task = work.task();
+        Replica replica = task.replica();
+        boolean good = replica.onSaved(task, nowNs);
+        groups.touchIfHere(replica);
+        if (!good) {
+            end(work, task.failure() == null ? task.name() : null);
+            return;
+        }
+        SnapshotHeader header = task.header();
+        SnapshotRecord record = new SnapshotRecord(
+                header.groupId(),
+                header.groupUid(),
+                task.name(),
+                header.index(),
+                header.term(),
+                header.commandIndex(),
+                task.length(),
+                task.checksum(),
+                false);
+        writes.add(new WriteBatch.RecordWrite(RecordKeys.snapshotKey(record.groupId()), RecordCodec.encode(record)));
+        writes.whenDurable(() -> onRecorded(work, record));
+    }
+
+    private void onRecorded(SaveWork work, SnapshotRecord record) {
+        Replica replica = work.task().replica();
+        SnapshotRecord before = replica.handle().snapshot();
+        replica.onRecorded(work.task(), record);
+        counters.onSnapshot();
+        LOG.debug("{} is saved: {}", replica.key(), record);
+        groups.touchIfHere(replica);
+        if (groups.isHere(replica) && replica.raft().role() == RoleKind.LEADER) {
+            groups.input(replica, new LocalInput.MatchDue()); // members forget as much as they can
+        }
+        end(work, before == null || before.name().equals(record.name()) ? null : before.name());
+    }
+
+    /** The save is over, but for a file that nobody needs any more. */
+    private void end(SaveWork work, @Nullable String obsolete) {
+        if (obsolete == null) {
+            work.leaveThread();
+            onRoom();
+            return;
+        }
+        deleteThen(obsolete, work::leaveThread);
+    }
+
+    /** Deletes a snapshot that no record names any more; if all threads are busy, the next start does it. */
+    public void delete(String obsolete) {
+        if (saveThreads.take()) {
+            deleteThen(obsolete, saveThreads::give);
+        }
+    }
+
+    private void deleteThen(String obsolete, Runnable leaveThread) {
+        saveThreads.run(() -> {
+            try {
+                snapshotStorage.delete(obsolete);
+            } catch (IOException | RuntimeException e) {
+                LOG.warn("snapshot {} is left over until the next start: {}", obsolete, e.toString());
+            }
+            leaveThread.run();
+            inbox.report(new WorkerEvent.SaveOver());
+        });
+    }
+
+    /** A thread may be free: the first that waits and has nothing else under way tries to take it; others try again by themselves. */
+    public void onRoom() {
+        for (Replica replica = waiting.poll(); replica != null; replica = waiting.poll()) {
+            replica.listAsSaver(false);
+            if (groups.isHere(replica) && replica.failure() == null) {
+                groups.touch(replica);
+                if (!replica.isBusy()) {
+                    return;
+                }
+            }
+        }
+    }
+
+    /** Tells how many wait. */
+    public void tell(Gauges load) {
+        load.add("snapshots_waiting", waiting.size());
+    }
+}

@@ -1,0 +1,84 @@
+package io.flotilla.engine.snapshot;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.config.SnapshotLimits;
+import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.Clock;
+import io.flotilla.spi.SnapshotStorage;
+import java.util.List;
+
+/**
+ * What the snapshots share that a host sends and takes: where they are kept, how many may be under way, how fast they leave, and the threads that read, write and
+ * recover. Thread safe.
+ */
+public final class SnapshotTransfers {
+    /** A state machine may take its time to recover. */
+    private static final long STUCK_NS = 600_000_000_000L;
+
+    private final SnapshotStorage storage;
+    private final TransferSlots sent;
+    private final TransferSlots taken;
+    private final SendRate rate;
+    private final ApplyPool files;
+    private final ApplyPool recoveries;
+
+    public SnapshotTransfers(SnapshotLimits limits, SnapshotStorage storage, Clock clock) {
+        this.storage = storage;
+        this.sent = new TransferSlots(limits.sent());
+        this.taken = new TransferSlots(limits.taken());
+        this.rate = new SendRate(limits.bytesPerSecond());
+        // One more than can be busy with reading what has just come: parts are sent meanwhile.
+        this.files = new ApplyPool("transfer", limits.taken() + 1, STUCK_NS, clock);
+        this.recoveries = new ApplyPool("recovery", limits.taken(), STUCK_NS, clock);
+    }
+
+    SnapshotStorage storage() {
+        return storage;
+    }
+
+    TransferSlots sent() {
+        return sent;
+    }
+
+    TransferSlots taken() {
+        return taken;
+    }
+
+    SendRate rate() {
+        return rate;
+    }
+
+    /** Reads or writes a file, which takes no longer than a part or one look at the whole. Not run when the host closes. */
+    void run(Runnable work) {
+        var unused = files.offer(work);
+    }
+
+    /** Queues the opening or recovery of a state machine; false if the queue is full or the host is closing. */
+    public boolean recover(Runnable recovery) {
+        return recoveries.offer(recovery);
+    }
+
+    public void start(AgentRunner by, AgentRunner.FailureListener listener) {
+        files.start(by, listener);
+        recoveries.start(by, listener);
+    }
+
+    /** Looks for work that does not return. */
+    public void watch(long nowNs) {
+        files.watch(nowNs);
+        recoveries.watch(nowNs);
+    }
+
+    /** What hangs, in words. */
+    public List<String> stuck() {
+        List<String> words = files.stuck();
+        words.addAll(recoveries.stuck());
+        return words;
+    }
+
+    public boolean stop(long timeoutMs, FlotillaException cause) {
+        boolean ended = recoveries.stop(timeoutMs, cause);
+        return files.stop(timeoutMs, cause) && ended;
+    }
+}

@@ -1,0 +1,5 @@
+/** Taking, sending, fetching and installing snapshots. */
+@NullMarked
+package io.flotilla.engine.snapshot;
+
+import org.jspecify.annotations.NullMarked;

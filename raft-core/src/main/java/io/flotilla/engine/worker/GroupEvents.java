@@ -1,0 +1,35 @@
+package io.flotilla.engine.worker;
+
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.raft.InitialState;
+import io.flotilla.replica.ReplicaHandle;
+
+/** What groups do to this host, for whoever starts and stops its replicas. Called where user code runs. */
+public interface GroupEvents {
+    /** For hosts that join no group. */
+    GroupEvents NONE = new GroupEvents() {
+        @Override
+        public void onInvited(Invitation invitation) {}
+
+        @Override
+        public void onInstalling(ReplicaHandle handle, InitialState next) {}
+
+        @Override
+        public void onRemoved(ReplicaKey key) {}
+    };
+
+    /** A group that {@link io.flotilla.engine.Engine#expect} named speaks to a replica that is not here yet. */
+    void onInvited(Invitation invitation);
+
+    /**
+     * A replica here has a snapshot of another host in the place of its log, durably: its state machine has to be closed, and made anew from that. Answered by {@link
+     * Control.Start} with the new one, or by {@link Control.NotRecovered}, unless the replica is being stopped. Called on a thread for that, which may block.
+     *
+     * @param handle of the replica, which knows the snapshot
+     * @param next where its log goes on
+     */
+    void onInstalling(ReplicaHandle handle, InitialState next);
+
+    /** The group has removed its replica here; its log is gone, and a note of that is durable. */
+    void onRemoved(ReplicaKey key);
+}

@@ -1,0 +1,34 @@
+package io.flotilla.engine.worker;
+
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.model.Message;
+import java.util.ArrayList;
+import java.util.List;
+
+/** What one frame brought for the groups of one step worker. Filled by the transport's thread, then immutable. */
+public final class InboundBatch {
+    public final String fromHost;
+    /** The log store with which that host was met last. */
+    public final long fromStore;
+    /** It is the one with which the host was met first: what a member means that has none on record. */
+    public final boolean isFirstStore;
+    /** Length of the frame, which what is in here may hold. */
+    final int bytes;
+
+    public final List<Message> messages = new ArrayList<>();
+    public final List<HostRequest> requests = new ArrayList<>(0);
+    public final List<HostResponse> responses = new ArrayList<>(0);
+
+    public InboundBatch(String fromHost, PeerIncarnations pins, int bytes) {
+        this.fromHost = fromHost;
+        this.fromStore = pins.latest(fromHost);
+        this.isFirstStore = pins.isFirst(fromHost, fromStore);
+        this.bytes = bytes;
+    }
+
+    boolean isEmpty() {
+        return messages.isEmpty() && requests.isEmpty() && responses.isEmpty();
+    }
+}

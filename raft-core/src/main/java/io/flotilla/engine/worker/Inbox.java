@@ -1,0 +1,151 @@
+package io.flotilla.engine.worker;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.engine.runtime.AgentHandle;
+import io.flotilla.replica.MemoryBudget;
+import io.flotilla.request.Request;
+import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
+import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What other threads hand to a step worker, and how they wake it. Any thread adds, the worker alone takes, until the {@link #end}: from then on
+ * whoever adds is answered at once.
+ *
+ * <p>Reports and the host's orders are never dropped: they are few, or answer what the worker itself has under way. Frames and requests are bounded.
+ */
+public final class Inbox {
+    private static final int NETWORK_CAPACITY = 4096;
+    private static final long MAX_NETWORK_BYTES = 64L << 20;
+    private static final int REQUEST_CAPACITY = 1 << 17;
+
+    private final ManyToOneConcurrentLinkedQueue<WorkerEvent> reports = new ManyToOneConcurrentLinkedQueue<>();
+    private final ManyToOneConcurrentLinkedQueue<Control> controls = new ManyToOneConcurrentLinkedQueue<>();
+    private final ManyToOneConcurrentArrayQueue<InboundBatch> network =
+            new ManyToOneConcurrentArrayQueue<>(NETWORK_CAPACITY);
+    /** Of the frames whose batches wait. */
+    private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
+
+    private final ManyToOneConcurrentArrayQueue<Request> requests =
+            new ManyToOneConcurrentArrayQueue<>(REQUEST_CAPACITY);
+
+    private volatile AgentHandle worker = AgentHandle.NONE;
+    /** Why requests are answered no more; null while they are. */
+    private volatile @Nullable FlotillaException ended;
+
+    /** Wakes the worker by {@code running}; before that, what is handed over waits for its first turn. */
+    public void runBy(AgentHandle running) {
+        worker = running;
+        running.wake();
+    }
+
+    public void wake() {
+        worker.wake();
+    }
+
+    // ---- any thread adds --------------------------------------------------------------------------------------------
+
+    /** Adds a request, which is answered in any case; false, and it is not, if too many wait. */
+    public boolean offer(Request request) {
+        if (!requests.offer(request)) {
+            return false;
+        }
+        worker.wake(); // a full fence: the worker's last look finds the request, or this finds that it was the last
+        FlotillaException cause = ended;
+        if (cause != null) {
+            refuseRequests(cause);
+        }
+        return true;
+    }
+
+    /** Adds an order of the host, which is answered in any case. */
+    public void order(Control control) {
+        controls.add(control);
+        worker.wake(); // a full fence, as for requests
+        FlotillaException cause = ended;
+        if (cause != null) {
+            refuseOrders(cause);
+        }
+    }
+
+    public void report(WorkerEvent report) {
+        reports.add(report);
+        worker.wake();
+    }
+
+    /** Adds what a frame brought; false if it is dropped because too many wait. {@link #wake} follows. */
+    public boolean offer(InboundBatch batch) {
+        if (!networkBytes.take(batch.bytes)) {
+            return false;
+        }
+        boolean taken = network.offer(batch);
+        if (!taken) {
+            networkBytes.give(batch.bytes);
+        }
+        return taken;
+    }
+
+    // ---- the worker takes -------------------------------------------------------------------------------------------
+
+    /** The next report; null if none waits, as for the others. */
+    public @Nullable WorkerEvent takeReport() {
+        return reports.poll();
+    }
+
+    public @Nullable Control takeOrder() {
+        return controls.poll();
+    }
+
+    public @Nullable InboundBatch takeFrame() {
+        InboundBatch batch = network.poll();
+        if (batch != null) {
+            networkBytes.give(batch.bytes);
+        }
+        return batch;
+    }
+
+    public @Nullable Request takeRequest() {
+        return requests.poll();
+    }
+
+    /** Length of the frames that wait. */
+    public long frameBytes() {
+        return networkBytes.lentBytes();
+    }
+
+    // ---- the end ----------------------------------------------------------------------------------------------------
+
+    /** No turn will come any more: callers, also those to come, are told {@code cause}. */
+    public void end(FlotillaException cause) {
+        ended = cause;
+        refuseRequests(cause);
+        refuseOrders(cause);
+    }
+
+    /** Answers what waits when no turn will. What is added meanwhile is seen here, or whoever adds it sees {@link #ended}. */
+    private void refuseRequests(FlotillaException cause) {
+        synchronized (requests) {
+            while (!requests.isEmpty()) {
+                Request request = requests.poll();
+                if (request != null) {
+                    request.future().completeExceptionally(cause);
+                }
+            }
+        }
+    }
+
+    private void refuseOrders(FlotillaException cause) {
+        synchronized (controls) {
+            while (!controls.isEmpty()) {
+                Control control = controls.poll();
+                if (control instanceof Control.Stop stop) {
+                    stop.done().completeExceptionally(cause);
+                } else if (control instanceof Control.Save save) {
+                    save.durable().completeExceptionally(cause);
+                } else if (control instanceof Control.Drain drain) {
+                    drain.done().complete(null);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.flotilla.engine.worker;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.replica.GroupWork;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.SaveTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** A save on its way through a snapshot thread and back to the step worker that handed it over. */
+public final class SaveWork implements GroupWork {
+    private final SaveTask task;
+    private final SaveThreads threads;
+    private final Inbox owner;
+    /** The thread that was taken for it is another's. */
+    private final AtomicBoolean given = new AtomicBoolean();
+
+    public SaveWork(SaveTask task, SaveThreads threads, Inbox owner) {
+        this.task = task;
+        this.threads = threads;
+        this.owner = owner;
+    }
+
+    public SaveTask task() {
+        return task;
+    }
+
+    @Override
+    public ReplicaHandle handle() {
+        return task.replica().handle();
+    }
+
+    @Override
+    public void run() {
+        task.run(() -> owner.report(new WorkerEvent.Captured(task)));
+        owner.report(new WorkerEvent.Saved(this));
+    }
+
+    @Override
+    public long progress() {
+        return task.written();
+    }
+
+    /** The thread is free for another save, which happens once: when this one is over, or when it hangs. */
+    @Override
+    public void leaveThread() {
+        if (given.compareAndSet(false, true)) {
+            threads.give();
+        }
+    }
+
+    @Override
+    public void abandon(FlotillaException cause) {
+        // its callers wait at the replica, whose step worker tells them
+    }
+}

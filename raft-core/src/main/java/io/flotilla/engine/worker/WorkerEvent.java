@@ -1,0 +1,84 @@
+package io.flotilla.engine.worker;
+
+import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.Message;
+import io.flotilla.replica.ApplyTask;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.SaveTask;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What other agents tell a step worker. Never dropped: each answers something that the worker itself has under way. */
+public sealed interface WorkerEvent {
+    /** Everything in the task's batch is durable. */
+    record Durable(WriteTask task) implements WorkerEvent {}
+
+    /** The log store refused for good: nothing of this host can be promised any more. */
+    record Fenced(String reason) implements WorkerEvent {}
+
+    /** The host takes no part any more, for a reason that is not the log store's. */
+    record TakenOut(String reason) implements WorkerEvent {}
+
+    /** Apply work came back. */
+    record Applied(ApplyTask task) implements WorkerEvent {}
+
+    /** The state that is saved is captured. */
+    record Captured(SaveTask task) implements WorkerEvent {}
+
+    /** A save has ended, well or not. */
+    record Saved(SaveWork work) implements WorkerEvent {}
+
+    /** A leader offers a snapshot to a replica here. */
+    record Offered(Replica replica, Message.SnapshotOffer offer, String fromHost) implements WorkerEvent {}
+
+    /** A part of a snapshot that is fetched is on disk, or {@code failure} says why not. */
+    record PartStored(Download download, @Nullable IOException failure) implements WorkerEvent {}
+
+    /** A snapshot of a replica here is damaged. */
+    record Damaged(Replica replica, SnapshotRecord snapshot) implements WorkerEvent {}
+
+    /** A snapshot thread is free. */
+    record SaveOver() implements WorkerEvent {}
+
+    /** A range was read; {@code failure} says why not. */
+    record Range(
+            Replica replica,
+            long member,
+            long low,
+            List<EntryBlock> blocks,
+            @Nullable String failure) implements WorkerEvent {}
+
+    /** A host has another group of the same number. */
+    record Other(HostMessage.OtherGroup group, String fromHost) implements WorkerEvent {}
+
+    /** A replica on another host hears nobody. */
+    record Orphaned(HostMessage.Orphan orphan, String fromHost) implements WorkerEvent {}
+
+    /** A host that has no replica of a group asks where that is led. */
+    record Wanted(long groupId, String fromHost) implements WorkerEvent {}
+
+    /** A host says where a group is led. */
+    record Located(HostMessage.GroupAt at, String fromHost) implements WorkerEvent {}
+
+    /** Nothing reaches that host now. */
+    record Unreachable(String hostId) implements WorkerEvent {}
+
+    /** The connection to that host is up. */
+    record Connected(String hostId) implements WorkerEvent {}
+
+    /** That host connects to this one, perhaps not for the first time: what it was to answer on a former connection, or while it had none, is lost. */
+    record AnswersLost(String hostId) implements WorkerEvent {}
+
+    /** That host is to be told something. */
+    record Tell(String hostId, HostMessage message) implements WorkerEvent {}
+
+    /** A request of another host has its answer. */
+    record Answer(String hostId, HostResponse response) implements WorkerEvent {}
+
+    /** The set of hosts that know our store, or that we know, has changed. */
+    record PinsChanged() implements WorkerEvent {}
+}

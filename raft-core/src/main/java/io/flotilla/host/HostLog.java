@@ -1,0 +1,131 @@
+package io.flotilla.host;
+
+import io.flotilla.HostListener;
+import io.flotilla.LeaderInfo;
+import io.flotilla.replica.ReplicaStatus;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.agrona.collections.LongHashSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes what changes on a host into its log: once a second at most, and one line for all groups to which the same happened. By the monitor's thread alone. */
+public final class HostLog implements HostListener {
+    private static final Logger LOG = LoggerFactory.getLogger("io.flotilla.NodeHost");
+    private static final long EVERY_NS = TimeUnit.SECONDS.toNanos(1);
+    /** Elections and restarts take less, and are worth no line. */
+    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final int NAMED = 5;
+
+    private final String hostId;
+    private final LongHashSet led = new LongHashSet();
+    private final SortedSet<Long> won = new TreeSet<>();
+    private final SortedSet<Long> lost = new TreeSet<>();
+    private final SortedSet<Long> removed = new TreeSet<>();
+    /** Groups that cannot be served here. */
+    private final TreeMap<Long, Pause> pauses = new TreeMap<>();
+
+    private long lastNs;
+
+    /** @param worthALine that the group is ready is told when it is */
+    private record Pause(long sinceNs, boolean worthALine) {}
+
+    public HostLog(String hostId, long nowNs) {
+        this.hostId = hostId;
+        this.lastNs = nowNs;
+    }
+
+    @Override
+    public void onConnected(String other) {
+        LOG.info("host {} is connected", other);
+    }
+
+    @Override
+    public void onDisconnected(String other, String reason) {
+        LOG.warn("host {} is not connected: {}", other, reason);
+    }
+
+    @Override
+    public void onReplicaRemoved(long groupId, long replicaId) {
+        removed.add(groupId);
+    }
+
+    @Override
+    public void onLeaderChanged(LeaderInfo leader) {
+        long group = leader.groupId();
+        if (leader.hostId().equals(hostId)) {
+            if (led.add(group) && !lost.remove(group)) {
+                won.add(group);
+            }
+        } else if (led.remove(group) && !won.remove(group)) {
+            lost.add(group);
+        }
+    }
+
+    /** Writes what has gathered, if it is time. */
+    void write(long nowNs, Map<Long, ReplicaStatus> groups) {
+        if (nowNs - lastNs < EVERY_NS) {
+            return;
+        }
+        lastNs = nowNs;
+        if (!won.isEmpty()) {
+            LOG.info("leads {} more, {} in all", named(won), led.size());
+        }
+        if (!lost.isEmpty()) {
+            LOG.info("leads {} no more, {} are left", named(lost), led.size());
+        }
+        if (!removed.isEmpty()) {
+            LOG.warn("{} removed this host", named(removed));
+        }
+        won.clear();
+        lost.clear();
+        removed.clear();
+        writePauses(nowNs, groups);
+    }
+
+    private void writePauses(long nowNs, Map<Long, ReplicaStatus> groups) {
+        SortedSet<Long> ready = new TreeSet<>();
+        SortedSet<Long> waiting = new TreeSet<>();
+        groups.forEach((group, status) -> {
+            if (!status.isReady() && !status.isRemoved() && !status.hasFailed()) {
+                pauses.computeIfAbsent(group, key -> new Pause(nowNs, false));
+            }
+        });
+        for (Iterator<Map.Entry<Long, Pause>> it = pauses.entrySet().iterator(); it.hasNext(); ) {
+            Map.Entry<Long, Pause> entry = it.next();
+            Long group = entry.getKey(); // once it is removed, the entry may be that of the next
+            ReplicaStatus status = groups.get(group);
+            Pause pause = entry.getValue();
+            if (status == null || status.isReady() || status.isRemoved() || status.hasFailed()) {
+                it.remove();
+                if (pause.worthALine() && status != null && status.isReady()) {
+                    ready.add(group);
+                }
+            } else if (!pause.worthALine() && nowNs - pause.sinceNs() >= PATIENCE_NS) {
+                entry.setValue(new Pause(pause.sinceNs(), true));
+                waiting.add(group);
+            }
+        }
+        if (!ready.isEmpty()) {
+            LOG.info("{} can be served again", named(ready));
+        }
+        if (!waiting.isEmpty()) {
+            ReplicaStatus first = groups.get(waiting.first());
+            String why = first == null ? "" : first.words();
+            LOG.warn("{} cannot be served: {}", named(waiting), waiting.size() == 1 ? why : "the first is " + why);
+        }
+    }
+
+    private static String named(SortedSet<Long> groups) {
+        String some = groups.stream().limit(NAMED).map(String::valueOf).collect(Collectors.joining(", "));
+        return (groups.size() == 1 ? "group " : groups.size() + " groups: ")
+                + some
+                + (groups.size() > NAMED ? ", …" : "");
+    }
+}

@@ -1,0 +1,150 @@
+package io.flotilla.host;
+
+import io.flotilla.HostListener;
+import io.flotilla.engine.Engine;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaStatus;
+import io.flotilla.spi.Clock;
+import io.flotilla.spi.EngineAgent;
+import io.flotilla.spi.Transport;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.agrona.collections.Long2ObjectHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks at a host a few times a second and tells the log and a {@link HostListener} what is not as it was. Looking costs the engine nothing, and whoever is slow to
+ * hear of changes finds fewer of them.
+ */
+public final class HostMonitor implements EngineAgent {
+    private static final Logger LOG = LoggerFactory.getLogger(HostMonitor.class);
+    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** Who was never connected may just have been started too. */
+    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final Long TOLD = Long.MIN_VALUE;
+
+    private final Engine engine;
+    private final Transport transport;
+    private final ReplicaRegistry replicas;
+    private final Clock clock;
+    private final HostLog log;
+    private final @Nullable HostListener listener;
+
+    /** How each replica stood at the last look, by group. */
+    private final Long2ObjectHashMap<ReplicaStatus> standings = new Long2ObjectHashMap<>();
+
+    private final Set<String> connected = new TreeSet<>();
+    /** Hosts without a connection: since when by {@link Clock#nanoTime}, or {@link #TOLD}. */
+    private final TreeMap<String, Long> apart = new TreeMap<>();
+
+    private boolean isFull;
+    private long nextLookNs;
+
+    public HostMonitor(
+            Engine engine,
+            Transport transport,
+            ReplicaRegistry replicas,
+            Clock clock,
+            HostLog log,
+            @Nullable HostListener listener) {
+        this.engine = engine;
+        this.transport = transport;
+        this.replicas = replicas;
+        this.clock = clock;
+        this.log = log;
+        this.listener = listener;
+        this.nextLookNs = clock.nanoTime();
+    }
+
+    @Override
+    public String roleName() {
+        return "monitor";
+    }
+
+    @Override
+    public long nextDeadlineNs() {
+        return nextLookNs;
+    }
+
+    @Override
+    public int doWork() {
+        long nowNs = clock.nanoTime();
+        if (nowNs - nextLookNs < 0) {
+            return 0;
+        }
+        look();
+        log.write(nowNs, standings);
+        nextLookNs = clock.nanoTime() + LOOK_NS;
+        return 0;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // another object is another state, and this looks at thousands
+    private void look() {
+        standings.keySet().removeIf(group -> replicas.get(group) == null);
+        boolean full = engine.isStoreFull();
+        if (full != isFull) {
+            isFull = full;
+            tell(full ? HostListener::onStoreFull : HostListener::onStoreHasSpace);
+        }
+        transport.connections().forEach(this::lookAt);
+        for (ReplicaHandle handle : replicas.all()) {
+            ReplicaStatus now = handle.status();
+            @Nullable ReplicaStatus before = standings.put(handle.config().groupId(), now);
+            if (now != before) {
+                compare(handle, before, now);
+            }
+        }
+    }
+
+    private void lookAt(String host, Transport.ConnectionInfo connection) {
+        if (connection.connected()) {
+            apart.remove(host);
+            if (connected.add(host)) {
+                tell(each -> each.onConnected(host));
+            }
+            return;
+        }
+        Long sinceNs = apart.putIfAbsent(host, nextLookNs);
+        boolean isLost = connected.remove(host);
+        boolean lasts = sinceNs != null && !sinceNs.equals(TOLD) && nextLookNs - sinceNs >= PATIENCE_NS;
+        if (isLost || lasts) {
+            apart.put(host, TOLD);
+            tell(each -> each.onDisconnected(host, connection.lastProblem()));
+        }
+    }
+
+    private void compare(ReplicaHandle handle, @Nullable ReplicaStatus before, ReplicaStatus now) {
+        long group = handle.config().groupId();
+        long replica = handle.config().replicaId();
+        if (before == null ? now.leader().isKnown() : !now.leader().equals(before.leader())) {
+            tell(each -> each.onLeaderChanged(now.leader()));
+        }
+        if (now.isReady() && (before == null || !before.isReady())) {
+            tell(each -> each.onReplicaReady(group, replica));
+        }
+        if (now.isRemoved() && (before == null || !before.isRemoved())) {
+            tell(each -> each.onReplicaRemoved(group, replica));
+        }
+        if (now.hasFailed() && (before == null || !before.hasFailed())) {
+            tell(each -> each.onReplicaFailed(group, replica, now.words()));
+        }
+    }
+
+    private void tell(Consumer<HostListener> change) {
+        change.accept(log);
+        if (listener != null) {
+            try {
+                change.accept(listener);
+            } catch (Throwable e) { // whatever the program's code throws: the next change is told all the same
+                LOG.error("the listener of this host failed", e);
+            }
+        }
+    }
+}

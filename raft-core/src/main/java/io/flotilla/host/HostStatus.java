@@ -1,0 +1,88 @@
+package io.flotilla.host;
+
+import io.flotilla.HostHealth;
+import io.flotilla.engine.Engine;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.spi.Transport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+
+/** What keeps a host from its work, in words. Thread safe. */
+public final class HostStatus {
+    /** A commit that takes longer is worth a word. */
+    private static final long SLOW_COMMIT_MS = 2_000;
+
+    private static final String OK = "ok";
+
+    private final String hostId;
+    private final Engine engine;
+    private final Transport transport;
+    private final ReplicaLifecycle lifecycle;
+    private final ReplicaRegistry replicas;
+
+    public HostStatus(
+            String hostId, Engine engine, Transport transport, ReplicaLifecycle lifecycle, ReplicaRegistry replicas) {
+        this.hostId = hostId;
+        this.engine = engine;
+        this.transport = transport;
+        this.lifecycle = lifecycle;
+        this.replicas = replicas;
+    }
+
+    public HostHealth health() {
+        boolean live = !lifecycle.isClosed() && engine.failure() == null;
+        boolean ready = live
+                && !engine.isStoreFull()
+                && lifecycle.joining().isEmpty()
+                && replicas.all().stream().allMatch(HostStatus::serves);
+        return new HostHealth(live, ready, problems());
+    }
+
+    private static boolean serves(ReplicaHandle handle) {
+        return handle.isRemoved() || (handle.status().isReady() && !handle.isStuck());
+    }
+
+    public String words() {
+        List<String> problems = problems();
+        return problems.isEmpty()
+                ? "ok: "
+                        + replicas.all().stream()
+                                .filter(handle -> !handle.isRemoved())
+                                .count() + " groups"
+                : String.join("\n", problems);
+    }
+
+    private List<String> problems() {
+        List<String> lines = new ArrayList<>();
+        if (lifecycle.isClosed()) {
+            lines.add("host " + hostId + " is closed");
+        }
+        String failure = engine.failure();
+        if (failure != null) {
+            lines.add("host takes no part: " + failure);
+        }
+        if (engine.isStoreFull()) {
+            lines.add("the disk of the log store is full: proposals are refused until there is space");
+        }
+        long commitMs = engine.commitUnderWayMs();
+        if (commitMs >= SLOW_COMMIT_MS) {
+            lines.add("the log store is busy with one commit for " + commitMs + " ms: its disk is slow or hangs");
+        }
+        lines.addAll(lifecycle.joining());
+        lines.addAll(engine.wipedHosts());
+        lines.addAll(engine.stuck());
+        new TreeMap<>(transport.connections()).forEach((host, connection) -> {
+            if (!connection.connected()) {
+                lines.add("host " + host + " is not connected: " + connection.lastProblem());
+            }
+        });
+        replicas.all().forEach(handle -> {
+            if (!handle.words().equals(OK) && !handle.isStuck() && !handle.isRemoved()) {
+                lines.add(
+                        "[" + handle.config().groupId() + ":" + handle.config().replicaId() + "] " + handle.words());
+            }
+        });
+        return lines;
+    }
+}

@@ -1,0 +1,190 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.TermRuns;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.snapshot.SnapshotReader;
+import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.SnapshotFile;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.managed.ManagedStateMachine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the state machine of a replica and brings it to where its log goes on: one on disk by itself, one in memory from its newest snapshot. Whatever goes
+ * wrong keeps that replica from starting, closes its machine, and costs the host nothing.
+ */
+public final class MachineOpener {
+    private static final Logger LOG = LoggerFactory.getLogger(MachineOpener.class);
+
+    private final SnapshotStorage snapshots;
+    /** For files that machines added to their snapshots, while they recover. */
+    private final Path scratch;
+
+    MachineOpener(SnapshotStorage snapshots, Path scratch) {
+        this.snapshots = snapshots;
+        this.scratch = scratch;
+    }
+
+    /**
+     * Blocks; runs user code.
+     *
+     * @param snapshot newest on record; null for none
+     * @param stop tells the machine that nobody waits for it any more
+     * @throws FlotillaException.Unavailable saying what is wrong
+     */
+    ReplicaMachine open(
+            ReplicaKey key, StateMachineFactory factory, @Nullable SnapshotRecord snapshot, StopSignal stop) {
+        ManagedStateMachine machine = null;
+        try {
+            machine = factory.make(key.groupId(), key.replicaId());
+            if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {
+                return recover(key, machine, snapshot, stop);
+            }
+            long commandIndex = machine.open(stop);
+            return new ReplicaMachine(machine, appliedIndex(commandIndex, snapshot), commandIndex);
+        } catch (Throwable e) { // whatever user code throws
+            if (machine != null) {
+                close(key, machine);
+            }
+            if (e instanceof FlotillaException.Unavailable known) {
+                throw known;
+            }
+            throw unavailable(key + " has a state machine that cannot be made or opened: " + e, e);
+        }
+    }
+
+    /** A machine on disk knows its last command; behind that of a snapshot that it has taken over come entries that are none. */
+    private static long appliedIndex(long opened, @Nullable SnapshotRecord snapshot) {
+        return snapshot != null && opened >= snapshot.commandIndex() ? Math.max(opened, snapshot.index()) : opened;
+    }
+
+    /** Whether the snapshot file exists and its checksums match. Blocks. */
+    boolean isIntact(SnapshotRecord snapshot) {
+        try (StoredFile file = snapshots.open(snapshot.name())) {
+            new SnapshotReader(file).verify();
+            return true;
+        } catch (IOException e) {
+            LOG.warn("snapshot {} cannot be used: {}", snapshot.name(), e.toString());
+            return false;
+        }
+    }
+
+    private ReplicaMachine recover(ReplicaKey key, ManagedStateMachine machine, SnapshotRecord record, StopSignal stop)
+            throws Exception {
+        machine.open(stop);
+        String which = key + " needs snapshot \"" + record.name() + "\" of index " + record.index() + ", which ";
+        try (StoredFile file = snapshots.open(record.name())) {
+            SnapshotHeader header;
+            SnapshotReader reader;
+            try {
+                reader = new SnapshotReader(file);
+                reader.verify();
+                header = reader.header();
+            } catch (IOException e) {
+                throw unavailable(which + "is damaged: " + e.getMessage() + "; bring it back from a copy", e);
+            }
+            if (header.groupUid() != record.groupUid()
+                    || header.index() != record.index()
+                    || header.term() != record.term()
+                    || header.kindCode() != machine.kind().code()) {
+                throw unavailable(which + "is another: " + header, null);
+            }
+            recover(key, machine, reader, stop);
+            return new ReplicaMachine(machine, header.index(), header.commandIndex());
+        } catch (IOException e) {
+            throw unavailable(which + "cannot be read: " + e + "; bring it back from a copy", e);
+        }
+    }
+
+    private void recover(ReplicaKey key, ManagedStateMachine machine, SnapshotReader reader, StopSignal stop)
+            throws IOException {
+        Path directory = scratch.resolve(key.groupId() + "-" + key.replicaId());
+        List<SnapshotFile> files = reader.files(directory);
+        try {
+            machine.recoverFromSnapshot(reader.state(), files, stop);
+        } catch (Throwable e) { // whatever user code throws
+            throw unavailable(key + " has a state machine that cannot recover from its snapshot: " + e, e);
+        } finally {
+            delete(directory, files);
+        }
+    }
+
+    private static void delete(Path directory, List<SnapshotFile> files) {
+        try {
+            for (SnapshotFile file : files) {
+                Files.deleteIfExists(file.file());
+            }
+            Files.deleteIfExists(directory);
+        } catch (IOException e) { // the next recovery writes over it
+            LOG.warn("a file of a snapshot is left over: {}", e.toString());
+        }
+    }
+
+    /**
+     * Refuses a machine with which the replica cannot go on.
+     *
+     * @param log terms of the log; null for a replica that never ran
+     * @throws FlotillaException.Unavailable saying what does not fit; the machine is closed
+     */
+    static void requireFit(ReplicaKey key, ReplicaMachine machine, @Nullable TermRuns log) {
+        long lastIndex = log == null ? 0 : log.lastIndex();
+        if (machine.appliedIndex() > lastIndex) {
+            throw refused(
+                    key,
+                    machine,
+                    key + " has a state machine that applied index " + machine.appliedIndex() + ", but its log ends at "
+                            + lastIndex + ": the log lost entries, or the machine is another's");
+        }
+        if (log != null && machine.appliedIndex() < log.firstIndex() - 1) {
+            throw refused(
+                    key,
+                    machine,
+                    key + " has a state machine that applied index " + machine.appliedIndex()
+                            + ", but its log begins at " + log.firstIndex()
+                            + ": data of the machine that were synced are gone; bring them back from a copy");
+        }
+    }
+
+    /** Closes a machine that a replica cannot go on with, and says why. */
+    static FlotillaException refused(ReplicaKey key, ReplicaMachine machine, String message) {
+        close(key, machine::close);
+        return unavailable(message, null);
+    }
+
+    private static FlotillaException unavailable(String message, @Nullable Throwable cause) {
+        return new FlotillaException.Unavailable(Outcome.NOT_APPLIED, message, cause);
+    }
+
+    /** Closes a state machine; what it throws is logged. */
+    static void close(ReplicaKey key, AutoCloseable machine) {
+        try {
+            machine.close();
+        } catch (Throwable e) { // whatever user code throws, its replica has stopped and its host goes on
+            LOG.warn("{} closing the state machine: {}", key, e.toString());
+        }
+    }
+
+    /** Closes a replica's state machine now, or when its current call returns. Completes when no call is left in it. */
+    public static CompletableFuture<@Nullable Void> release(ReplicaHandle handle) {
+        if (!handle.machine().closeWhenIdle(() -> close(handle.key(), handle.machine()::close))) {
+            LOG.warn("{} state machine is still busy; it will be closed when the call returns", handle.key());
+        }
+        return handle.machine().released();
+    }
+}

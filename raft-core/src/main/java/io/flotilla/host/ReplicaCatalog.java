@@ -1,0 +1,252 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.codec.StoredRecord.GroupRecord;
+import io.flotilla.codec.StoredRecord.MembershipsRecord;
+import io.flotilla.codec.StoredRecord.QuarantineRecord;
+import io.flotilla.codec.StoredRecord.RemovedRecord;
+import io.flotilla.codec.StoredRecord.SettingsRecord;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.raft.InitialState;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.StoredReplica;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The in-memory index of the replicas and tombstones in a host's log store. Thread safe. */
+public final class ReplicaCatalog {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaCatalog.class);
+
+    /** What is needed to start one replica. Changed only by the thread that is starting or stopping it. */
+    static final class Entry {
+        final GroupRecord group;
+        /** Without initial members. */
+        volatile GroupConfig settings;
+
+        @Nullable
+        SnapshotRecord snapshot;
+        /** The protocol state at the last stop; null if the log is missing. */
+        @Nullable
+        InitialState restart;
+        /** The reason of a quarantine that was recorded before the host was opened. */
+        volatile @Nullable String quarantine;
+        /** The replica failed in this process, so its state must be read from the log store again. */
+        boolean failed;
+        /** Its on-disk state machine failed to sync in this process. */
+        boolean syncFailed;
+
+        Entry(GroupRecord group) {
+            this.group = group;
+            this.settings = GroupConfig.restart(group.groupId(), group.replicaId());
+        }
+
+        ReplicaKey key() {
+            return new ReplicaKey(group.groupId(), group.replicaId());
+        }
+    }
+
+    private final LogDb store;
+    private final Map<Long, Entry> entries = new TreeMap<>();
+    /** By group: the highest replica id that was removed from this host. */
+    private final Map<Long, Long> removed = new TreeMap<>();
+    /** Thousands of groups have few distinct initial memberships, so consecutive equal ones share one object. */
+    private List<MembershipEntry> lastInitial = List.of();
+
+    /** Reads the records of {@code store}, and deletes the snapshot files that none of them names. */
+    public ReplicaCatalog(LogDb store, SnapshotStorage snapshots) {
+        this.store = store;
+        Map<String, byte[]> records = store.records();
+        records.forEach((key, bytes) -> {
+            if (RecordKeys.isGroupKey(key)) {
+                GroupRecord read = HostIdentity.decode(key, bytes, GroupRecord.class);
+                Membership shared = initial(read.founding()).get(0).membership();
+                Entry entry = new Entry(
+                        new GroupRecord(read.groupId(), read.replicaId(), read.groupUid(), read.kindCode(), shared));
+                load(entry, records);
+                entries.put(read.groupId(), entry);
+            } else if (RecordKeys.isRemovedKey(key)) {
+                RemovedRecord tombstone = HostIdentity.decode(key, bytes, RemovedRecord.class);
+                removed.put(tombstone.groupId(), tombstone.replicaId());
+            } else if (RecordKeys.isReplicaKey(key)) {
+                HostIdentity.decode(key, bytes, StoredRecord.class); // reports corruption even if the replica is gone
+            }
+        });
+        for (RecoveredLog log : store.recovered()) {
+            Entry entry = entries.get(log.key().groupId());
+            if (entry != null && entry.key().equals(log.key())) {
+                entry.restart = restart(entry.group, log, records);
+            }
+        }
+        deleteUnrecorded(snapshots);
+    }
+
+    private static void load(Entry entry, Map<String, byte[]> records) {
+        long groupId = entry.group.groupId();
+        entry.snapshot = read(records, RecordKeys.snapshotKey(groupId), SnapshotRecord.class);
+        QuarantineRecord quarantine = read(records, RecordKeys.quarantineKey(groupId), QuarantineRecord.class);
+        entry.quarantine = quarantine == null ? null : quarantine.reason();
+        SettingsRecord settings = read(records, RecordKeys.settingsKey(groupId), SettingsRecord.class);
+        if (settings != null && settings.config().replicaId() == entry.group.replicaId()) {
+            entry.settings = settings.config();
+        }
+    }
+
+    private static <R extends StoredRecord> @Nullable R read(Map<String, byte[]> records, String key, Class<R> type) {
+        byte[] bytes = records.get(key);
+        return bytes == null ? null : HostIdentity.decode(key, bytes, type);
+    }
+
+    private InitialState restart(GroupRecord group, RecoveredLog log, Map<String, byte[]> records) {
+        List<MembershipEntry> recorded = recordedMemberships(group, log, records);
+        return new InitialState(
+                log.hardState(),
+                log.terms(),
+                log.lastWriteId(),
+                recorded.isEmpty() ? initial(group.founding()) : recorded,
+                0);
+    }
+
+    /** The recorded memberships that agree with the log; empty if the group still has its initial membership. */
+    public static List<MembershipEntry> recordedMemberships(
+            GroupRecord group, RecoveredLog log, Map<String, byte[]> records) {
+        MembershipsRecord record = read(records, RecordKeys.membershipsKey(group.groupId()), MembershipsRecord.class);
+        if (record == null) {
+            return hasJoined(group) ? List.of(new MembershipEntry(0, 0, group.founding())) : List.of();
+        }
+        if (record.groupUid() != group.groupUid()) {
+            return List.of();
+        }
+        return record.entries().stream()
+                .filter(entry -> entry.index() < log.terms().firstIndex()
+                        || entry.term() == log.terms().termAt(entry.index()))
+                .toList();
+    }
+
+    /** Whether the replica was added to a running group, as opposed to being an initial member. */
+    static boolean hasJoined(GroupRecord record) {
+        return !record.founding().voters().containsKey(record.replicaId());
+    }
+
+    /** Returns an initial membership as entry 1 of term 1. */
+    synchronized List<MembershipEntry> initial(Membership membership) {
+        if (lastInitial.isEmpty() || !lastInitial.get(0).membership().equals(membership)) {
+            lastInitial = List.of(new MembershipEntry(1, 1, membership));
+        }
+        return lastInitial;
+    }
+
+    private void deleteUnrecorded(SnapshotStorage storage) {
+        Set<String> recorded = new TreeSet<>();
+        for (Entry entry : entries.values()) {
+            if (entry.snapshot != null) {
+                recorded.add(entry.snapshot.name());
+            }
+        }
+        try {
+            for (String name : storage.names()) {
+                if (!recorded.contains(name)) {
+                    storage.delete(name);
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot delete obsolete snapshots: {}", e.toString());
+        }
+    }
+
+    /**
+     * Reads a failed replica from the log store again, because it may have held state in memory that it never wrote.
+     * Blocks.
+     *
+     * @throws FlotillaException.Unavailable if the replica cannot be started in this process, or is still quarantined
+     */
+    void reload(Entry entry) {
+        String failed = entry.key() + " failed since this host was opened";
+        if (entry.syncFailed) {
+            throw unavailable(
+                    failed
+                            + ": its state machine failed to sync and may have lost writes; it can be started when the host is opened again",
+                    null);
+        }
+        StoredReplica stored;
+        try {
+            stored = store.recover(entry.key(), RecordKeys.replicaKeys(entry.group.groupId()));
+        } catch (LogDbException e) {
+            throw unavailable(failed + ", and its log cannot be read again: " + e.getMessage(), e);
+        }
+        if (stored == null) {
+            throw unavailable(failed + "; it can be started when the host is opened again", null);
+        }
+        load(entry, stored.records());
+        if (entry.quarantine != null) {
+            throw unavailable(
+                    failed + " and is quarantined: " + entry.quarantine
+                            + "; fix the cause, call NodeHost.resume, and start the replica again",
+                    null);
+        }
+        RecoveredLog log = stored.log();
+        entry.restart = log == null ? null : restart(entry.group, log, stored.records());
+        entry.failed = false;
+    }
+
+    private static FlotillaException unavailable(String message, @Nullable Throwable cause) {
+        return new FlotillaException.Unavailable(Outcome.NOT_APPLIED, message, cause);
+    }
+
+    synchronized @Nullable Entry get(long groupId) {
+        return entries.get(groupId);
+    }
+
+    /** All entries, ordered by group id. */
+    synchronized List<Entry> all() {
+        return List.copyOf(entries.values());
+    }
+
+    synchronized void put(Entry entry) {
+        entries.put(entry.group.groupId(), entry);
+    }
+
+    /** The highest replica id of the group that was removed from this host; 0 if there is none. */
+    synchronized long removedReplica(long groupId) {
+        return removed.getOrDefault(groupId, 0L);
+    }
+
+    /** Replaces a replica by its tombstone. A newer replica of the group is not affected. */
+    synchronized void onRemoved(ReplicaKey key) {
+        removed.merge(key.groupId(), key.replicaId(), Math::max);
+        entries.computeIfPresent(key.groupId(), (groupId, entry) -> entry.key().equals(key) ? null : entry);
+    }
+
+    /** Keeps the state of a stopped replica. {@code restart} is null if the replica failed. */
+    synchronized void onStopped(ReplicaHandle handle, @Nullable InitialState restart) {
+        Entry entry = entries.get(handle.config().groupId());
+        if (handle.isRemoved()) {
+            onRemoved(handle.key());
+        } else if (entry != null) {
+            if (handle.snapshot() != null) {
+                entry.snapshot = handle.snapshot();
+            }
+            entry.restart = restart;
+            entry.failed = restart == null;
+            entry.syncFailed = restart == null && handle.machine().hasFailedSync();
+        }
+    }
+}

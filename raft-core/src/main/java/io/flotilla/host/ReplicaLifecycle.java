@@ -1,0 +1,424 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.config.NodeHostConfig;
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.engine.worker.Invitation;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.raft.InitialState;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.spi.WriteBatch.RecordWrite;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts and stops the replicas of a host. Thread safe.
+ *
+ * <p>A group has a {@link Slot} from its start until its last state machine is released, and cannot be started again
+ * in that time. So two state machine instances of one replica never overlap. User code runs outside the lock, so a slow
+ * state machine delays only its own group.
+ */
+public final class ReplicaLifecycle implements GroupEvents {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaLifecycle.class);
+    /** How long a start waits for the removed or failed replica that it replaces. */
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final CompletableFuture<@Nullable Void> DONE = CompletableFuture.completedFuture(null);
+
+    /** One run of a replica. Fields are written under the lock. */
+    private static final class Slot {
+        final StateMachineFactory factory;
+        /** The settings of a replica that waits for its invitation; otherwise null. */
+        @Nullable
+        GroupConfig joining;
+
+        @Nullable
+        String joinFailure;
+        /** Completes when the state machine that is being opened has been handed to its worker, or closed again. */
+        CompletableFuture<@Nullable Void> opened = DONE;
+        /** Null until the replica is told to stop. */
+        volatile @Nullable CompletableFuture<@Nullable Void> stopped;
+        /** The replica failed and its quarantine was lifted, so the next start replaces it. */
+        boolean resumed;
+        /** The replica was created by an invitation. */
+        boolean invited;
+        /** Once the replica is released, the host waits for another invitation. */
+        boolean rejoins;
+
+        Slot(StateMachineFactory factory) {
+            this.factory = factory;
+        }
+    }
+
+    private final String hostId;
+    private final Engine engine;
+    private final ReplicaCatalog catalog;
+    private final ReplicaStarter starter;
+    private final ReplicaRegistry replicas;
+    private final Object lock = new Object();
+    private final Map<Long, Slot> slots = new TreeMap<>();
+    private volatile boolean closed;
+
+    public ReplicaLifecycle(NodeHostConfig config, Engine engine, ReplicaCatalog catalog, ReplicaRegistry replicas) {
+        this.hostId = config.hostId();
+        this.engine = engine;
+        this.catalog = catalog;
+        this.starter = new ReplicaStarter(config, engine, catalog);
+        this.replicas = replicas;
+    }
+
+    /** Starts a replica, or waits for an invitation to join. Blocks while the state machine opens. */
+    public void start(GroupConfig group, StateMachineFactory factory) {
+        long groupId = group.groupId();
+        requireOpen();
+        starter.validate(group);
+        awaitPredecessor(groupId);
+        Slot slot = new Slot(factory);
+        CompletableFuture<@Nullable Void> opened = new CompletableFuture<>();
+        synchronized (lock) {
+            requireOpen();
+            boolean joins = group.replicaId() == GroupConfig.JOINING && catalog.get(groupId) == null;
+            Slot before = slots.get(groupId);
+            if (before != null && (before.joining == null || before.stopped != null || !joins)) {
+                throw occupied(groupId, before);
+            }
+            if (before != null && !before.opened.isDone()) {
+                return; // a repeated join whose invitation has already arrived
+            }
+            if (joins) {
+                awaitInvitation(group, factory);
+                return;
+            }
+            slots.put(groupId, slot);
+            slot.opened = opened;
+        }
+        try {
+            activate(slot, starter.prepare(group, factory, () -> isCancelled(slot)));
+        } catch (RuntimeException | Error e) {
+            synchronized (lock) {
+                if (slot.stopped == null) {
+                    slots.remove(groupId);
+                }
+            }
+            throw e;
+        } finally {
+            opened.complete(null);
+        }
+    }
+
+    /** Called under the lock. */
+    private void awaitInvitation(GroupConfig group, StateMachineFactory factory) {
+        Slot slot = new Slot(factory);
+        slot.joining = group;
+        slots.put(group.groupId(), slot);
+        replicas.remove(group.groupId());
+        engine.expect(group.groupId());
+    }
+
+    private void awaitPredecessor(long groupId) {
+        CompletableFuture<@Nullable Void> stopped;
+        synchronized (lock) {
+            Slot slot = slots.get(groupId);
+            ReplicaHandle handle = replicas.get(groupId);
+            if (slot == null || handle == null || !(slot.resumed || handle.isRemoved())) {
+                return;
+            }
+            stopped = release(groupId, slot, handle);
+            if (slot.resumed) {
+                replicas.remove(groupId);
+            }
+        }
+        try {
+            engine.await(stopped, RELEASE_TIMEOUT);
+        } catch (FlotillaException.DeadlineExceeded e) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    "the previous replica of group " + groupId + " has not stopped yet; try again",
+                    e);
+        }
+    }
+
+    private FlotillaException occupied(long groupId, Slot slot) {
+        ReplicaHandle handle = replicas.get(groupId);
+        String state;
+        if (slot.stopped != null) {
+            state = "is stopping; wait for the future of stopReplica";
+        } else if (handle == null) {
+            state = "is already starting or joining; stop it first";
+        } else if (handle.status().hasFailed()) {
+            state = "is disabled (" + handle.words() + "); NodeHost.resume ends a quarantine";
+        } else {
+            state = "is already running; stop it first";
+        }
+        return new FlotillaException.InvalidRequest("the replica of group " + groupId + " on this host " + state);
+    }
+
+    private boolean isCancelled(Slot slot) {
+        return closed || slot.stopped != null;
+    }
+
+    /** Hands a replica to its worker, unless it was stopped while its state machine opened. */
+    private void activate(Slot slot, ReplicaStarter.Prepared prepared) {
+        ReplicaHandle handle = prepared.command().handle();
+        synchronized (lock) {
+            if (!isCancelled(slot)) {
+                prepared.entry().settings = handle.config();
+                catalog.put(prepared.entry());
+                replicas.put(handle);
+                engine.worker(handle.worker()).order(prepared.command());
+                slot.joining = null;
+                return;
+            }
+        }
+        MachineOpener.close(handle.key(), handle.machine()::close);
+        requireOpen();
+        throw new FlotillaException.Stopped(Outcome.NOT_APPLIED, handle.key() + " was stopped while it was starting");
+    }
+
+    /** The settings with which the group's replica was last started here. */
+    public GroupConfig recordedSettings(long groupId) {
+        ReplicaCatalog.Entry entry = catalog.get(groupId);
+        if (entry == null) {
+            throw ReplicaStarter.neverStarted(groupId);
+        }
+        return entry.settings;
+    }
+
+    @Override
+    public void onInvited(Invitation invitation) {
+        long groupId = invitation.groupId();
+        CompletableFuture<@Nullable Void> opened = new CompletableFuture<>();
+        Slot slot;
+        GroupConfig group;
+        synchronized (lock) {
+            slot = slots.get(groupId);
+            if (slot == null || slot.joining == null || isCancelled(slot) || !slot.opened.isDone()) {
+                return;
+            }
+            if (invitation.replicaId() <= catalog.removedReplica(groupId)
+                    || invitation.replicaId() == invitation.leaderId()) {
+                engine.expect(groupId); // a stale or malformed invitation
+                return;
+            }
+            group = slot.joining;
+            slot.invited = true;
+            slot.opened = opened;
+        }
+        try {
+            activate(slot, starter.prepareInvited(invitation, group, slot.factory, () -> isCancelled(slot)));
+            LOG.info(
+                    "[{}:{}] is joining its group, invited by host {}",
+                    groupId,
+                    invitation.replicaId(),
+                    invitation.leaderHost());
+        } catch (FlotillaException e) {
+            if (!isCancelled(slot)) {
+                LOG.error("cannot join group {}: {}", groupId, e.getMessage(), e);
+            }
+            synchronized (lock) {
+                slot.joinFailure = String.valueOf(e.getMessage());
+            }
+        } finally {
+            opened.complete(null);
+        }
+    }
+
+    @Override
+    public void onInstalling(ReplicaHandle handle, InitialState next) {
+        long groupId = handle.config().groupId();
+        CompletableFuture<@Nullable Void> released = MachineOpener.release(handle);
+        if (!released.isDone()) {
+            // A lookup is still running in the old state machine.
+            var unused = released.thenRun(() -> engine.worker(handle.worker()).order(new Control.Released(handle)));
+            return;
+        }
+        CompletableFuture<@Nullable Void> opened = new CompletableFuture<>();
+        ReplicaCatalog.Entry entry = catalog.get(groupId);
+        Slot slot;
+        synchronized (lock) {
+            slot = slots.get(groupId);
+            if (slot == null || entry == null || isCancelled(slot) || replicas.get(groupId) != handle) {
+                return;
+            }
+            slot.opened = opened;
+        }
+        try {
+            activate(slot, starter.prepareInstalled(entry, handle, slot.factory, next, () -> isCancelled(slot)));
+            LOG.info("{} installed a snapshot", handle.key());
+        } catch (FlotillaException e) {
+            if (!isCancelled(slot)) {
+                LOG.error("{} failed to install a snapshot and will retry: {}", handle.key(), e.getMessage(), e);
+                engine.worker(handle.worker()).order(new Control.NotRecovered(handle, String.valueOf(e.getMessage())));
+            }
+        } finally {
+            opened.complete(null);
+        }
+    }
+
+    /** Releases a removed replica. Its handle stays registered, so that callers can still see the role "removed". */
+    @Override
+    public void onRemoved(ReplicaKey key) {
+        synchronized (lock) {
+            catalog.onRemoved(key);
+            Slot slot = slots.get(key.groupId());
+            ReplicaHandle handle = replicas.get(key.groupId());
+            if (!closed && slot != null && handle != null && handle.key().equals(key)) {
+                // A delayed invitation for a cancelled addition must not use up the join.
+                slot.rejoins =
+                        slot.invited && slot.stopped == null && handle.info().lastIndex() == 0;
+                var unused = release(key.groupId(), slot, handle);
+            }
+        }
+    }
+
+    /** Lifts a quarantine. Completes when that is durable. */
+    public CompletableFuture<@Nullable Void> resume(long groupId) {
+        ReplicaCatalog.Entry entry = catalog.get(groupId);
+        if (replicas.get(groupId) == null && entry == null) {
+            throw new FlotillaException.UnknownGroup(groupId);
+        }
+        return engine.saveRecord(groupId, new RecordWrite(RecordKeys.quarantineKey(groupId), null))
+                .thenRun(() -> {
+                    synchronized (lock) {
+                        Slot slot = slots.get(groupId);
+                        ReplicaHandle handle = replicas.get(groupId);
+                        if (entry != null) {
+                            entry.quarantine = null;
+                        }
+                        if (slot != null && handle != null) {
+                            slot.resumed = handle.status().hasFailed();
+                        }
+                    }
+                })
+                .copy();
+    }
+
+    /** Stops a replica, or cancels its start or join. Completes when its state machine is released. */
+    public CompletableFuture<@Nullable Void> stop(long groupId) {
+        synchronized (lock) {
+            Slot slot = slots.get(groupId);
+            ReplicaHandle handle = replicas.remove(groupId);
+            if (handle == null && (slot == null || slot.stopped != null)) {
+                return CompletableFuture.failedFuture(new FlotillaException.UnknownGroup(groupId));
+            }
+            return (slot == null ? DONE : release(groupId, slot, handle)).copy();
+        }
+    }
+
+    /** Called under the lock. Idempotent. */
+    private CompletableFuture<@Nullable Void> release(long groupId, Slot slot, @Nullable ReplicaHandle handle) {
+        CompletableFuture<@Nullable Void> earlier = slot.stopped;
+        if (earlier != null) {
+            return earlier;
+        }
+        CompletableFuture<@Nullable Void> stopped = new CallerFuture<>();
+        slot.stopped = stopped;
+        CompletableFuture<@Nullable InitialState> left = new CompletableFuture<>();
+        var unused = left.handle((restart, cause) -> restart)
+                .thenCombine(slot.opened, (restart, nothing) -> restart)
+                .thenCompose(restart -> handle == null
+                        ? DONE
+                        : MachineOpener.release(handle).thenRun(() -> catalog.onStopped(handle, restart)))
+                .thenCompose(nothing -> {
+                    synchronized (lock) {
+                        slots.remove(groupId);
+                        if (slot.rejoins && handle != null && replicas.get(groupId) == handle) {
+                            awaitInvitation(handle.config(), slot.factory);
+                        }
+                    }
+                    return left.whenComplete((restart, cause) -> {
+                        if (cause == null) {
+                            stopped.complete(null);
+                        } else {
+                            stopped.completeExceptionally(cause);
+                        }
+                    });
+                });
+        engine.worker(engine.workerOf(groupId)).order(new Control.Stop(groupId, left));
+        return stopped;
+    }
+
+    /** Whether the group has a replica here that was not removed, or this host waits to join it. */
+    boolean isLocal(long groupId) {
+        if (replicas.member(groupId) != null) {
+            return true;
+        }
+        synchronized (lock) {
+            Slot slot = slots.get(groupId);
+            return replicas.member(groupId) != null
+                    || (slot != null && slot.joining != null && slot.joinFailure == null && slot.stopped == null);
+        }
+    }
+
+    /** Describes each pending or failed join. */
+    List<String> joining() {
+        List<String> lines = new ArrayList<>();
+        synchronized (lock) {
+            slots.forEach((group, slot) -> {
+                if (slot.joining != null && slot.stopped == null) {
+                    lines.add("group " + group
+                            + (slot.joinFailure == null
+                                    ? " has not made this host a member yet"
+                                    : " could not be joined: " + slot.joinFailure));
+                }
+            });
+        }
+        return lines;
+    }
+
+    /** Refuses further starts and cancels those in progress. Returns false if it was called before. */
+    public boolean close() {
+        synchronized (lock) {
+            boolean first = !closed;
+            closed = true;
+            return first;
+        }
+    }
+
+    /** Completes when no state machine is being opened. */
+    public CompletableFuture<?> startsEnded() {
+        synchronized (lock) {
+            return CompletableFuture.allOf(
+                    slots.values().stream().map(slot -> slot.opened).toArray(CompletableFuture<?>[]::new));
+        }
+    }
+
+    /** Fails the stops that still wait for user code after the host has closed. */
+    public void abandonStops() {
+        List<Slot> remaining;
+        synchronized (lock) {
+            remaining = List.copyOf(slots.values());
+        }
+        for (Slot slot : remaining) {
+            CompletableFuture<?> stopped = slot.stopped;
+            if (stopped != null) {
+                stopped.completeExceptionally(
+                        new FlotillaException.Stopped(Outcome.UNKNOWN, "host " + hostId + " is closed"));
+            }
+        }
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    public void requireOpen() {
+        if (closed) {
+            throw new FlotillaException.Stopped(Outcome.NOT_APPLIED, "host " + hostId + " is closed");
+        }
+    }
+}

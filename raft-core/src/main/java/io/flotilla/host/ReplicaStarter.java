@@ -1,0 +1,318 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.GroupUid;
+import io.flotilla.codec.MembershipCodec;
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.codec.StoredRecord.GroupRecord;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.config.NodeHostConfig;
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.Invitation;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryBlockBuilder;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.HardState;
+import io.flotilla.model.HostIds;
+import io.flotilla.model.LogWrite;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.TermRuns;
+import io.flotilla.raft.InitialState;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.rsm.NoMachine;
+import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.spi.WriteBatch.RecordWrite;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StopSignal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Prepares a replica for its step worker: checks the configuration against the stored records and opens the state
+ * machine. Methods block and run user code. They hold no lock, and may run concurrently for different groups.
+ */
+public final class ReplicaStarter {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaStarter.class);
+    private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(30);
+
+    private final NodeHostConfig config;
+    private final Engine engine;
+    private final ReplicaCatalog catalog;
+    private final MachineOpener machines;
+
+    /** A replica with an open state machine. Its entry belongs in the catalog once the command is issued. */
+    record Prepared(ReplicaCatalog.Entry entry, Control.Start command) {}
+
+    ReplicaStarter(NodeHostConfig config, Engine engine, ReplicaCatalog catalog) {
+        this.config = config;
+        this.engine = engine;
+        this.catalog = catalog;
+        this.machines = new MachineOpener(engine.snapshots(), config.directory().resolve("recovering"));
+        if (catalog.all().stream().anyMatch(entry -> ReplicaCatalog.hasJoined(entry.group))) {
+            engine.onJoined();
+        }
+    }
+
+    /** Rejects a start that is impossible on this host, whatever is recorded. Does not block. */
+    void validate(GroupConfig group) {
+        int heartbeatMs = config.engine().heartbeatIntervalMs();
+        if (group.electionTimeoutMs() <= 2 * heartbeatMs) {
+            throw new FlotillaException.InvalidRequest(
+                    "group " + group.groupId() + ": electionTimeoutMs (" + group.electionTimeoutMs()
+                            + ") must be more than twice the host's heartbeatIntervalMs (" + heartbeatMs + ")");
+        }
+        String failure = engine.breakdown();
+        if (failure != null) {
+            throw takesNoPart(config.hostId(), failure);
+        }
+    }
+
+    public static FlotillaException takesNoPart(String hostId, String failure) {
+        return new FlotillaException.Unavailable(
+                Outcome.NOT_APPLIED, "host " + hostId + " takes no part: " + failure, null);
+    }
+
+    /** Prepares an initial member of a new group, or a recorded replica. */
+    Prepared prepare(GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+        ReplicaCatalog.Entry entry = catalog.get(group.groupId());
+        Prepared prepared = entry == null ? bootstrap(group, factory, stop) : restart(entry, group, factory, stop);
+        GroupRecord record = prepared.entry.group;
+        engine.addresses().onMembership(record.founding());
+        if (!ReplicaCatalog.hasJoined(record)) {
+            engine.onBootstrapped(otherHosts(record.founding()));
+        }
+        return prepared;
+    }
+
+    private Prepared bootstrap(GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+        requireInitialMember(group);
+        List<MembershipEntry> initial = catalog.initial(group.foundingMembership());
+        Membership members = initial.get(0).membership();
+        long groupUid = GroupUid.of(config.deployment(), group.groupId(), members);
+        ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
+                group.groupId(), group.replicaId(), groupUid, factory.kind().code(), members));
+        ReplicaMachine machine = machines.open(entry.key(), factory, null, stop);
+        MachineOpener.requireFit(entry.key(), machine, null);
+
+        EntryBlock block =
+                EntryBlockBuilder.single(EntryKind.MEMBERSHIP, MembershipCodec.encode(members), 1, 1, groupUid);
+        HardState hardState = new HardState(1, 0, 1);
+        TermRuns terms = new TermRuns(0, 0);
+        terms.append(1, 1, 1);
+        return prepared(
+                entry,
+                handle(group, entry.group, machine),
+                new InitialState(hardState, terms, 1, initial, 0),
+                new LogWrite(entry.key(), groupUid, 1, hardState, 1, List.of(block), 0));
+    }
+
+    private void requireInitialMember(GroupConfig group) {
+        long removed = catalog.removedReplica(group.groupId());
+        if (removed != 0) {
+            throw new FlotillaException.InvalidRequest("replica " + removed + " of group " + group.groupId()
+                    + " was removed from this host; rejoin with GroupConfig.joining");
+        }
+        if (group.founders() == null) {
+            throw neverStarted(group.groupId());
+        }
+        requireValidHosts(group);
+        String host = group.founders().get(group.replicaId());
+        if (!config.hostId().equals(host)) {
+            throw new FlotillaException.InvalidRequest("replica " + group.replicaId() + " of group " + group.groupId()
+                    + " belongs to host \"" + host + "\", this is host \"" + config.hostId() + "\"");
+        }
+    }
+
+    /** Rejects initial members whose host id no host can have. */
+    public static void requireValidHosts(GroupConfig group) {
+        group.foundingMembership().voters().forEach((id, host) -> {
+            String problem = HostIds.problem(host);
+            if (problem != null) {
+                throw new FlotillaException.InvalidRequest(
+                        "initial member " + id + " of group " + group.groupId() + ": " + problem);
+            }
+        });
+    }
+
+    static FlotillaException neverStarted(long groupId) {
+        return new FlotillaException.InvalidRequest(
+                "group " + groupId
+                        + " was never started on this host, or its replica was removed; start it with GroupConfig.founding or GroupConfig.joining");
+    }
+
+    private Prepared restart(
+            ReplicaCatalog.Entry entry, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+        requireAgreement(entry.group, group, factory.kind());
+        if (entry.failed) {
+            catalog.reload(entry);
+        }
+        InitialState state = entry.restart;
+        if (state == null) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    entry.key() + " is recorded, but its log is not in the store: it is damaged",
+                    null);
+        }
+        String quarantine = entry.quarantine;
+        if (quarantine != null) {
+            LOG.error("{} is quarantined: {}", entry.key(), quarantine);
+            ReplicaHandle handle = handle(
+                    entry.settings, entry.group, new ReplicaMachine(new NoMachine(factory.kind(), quarantine), 0));
+            return new Prepared(entry, new Control.Start(handle, state, null, List.of(), List.of(), quarantine));
+        }
+        ReplicaMachine machine = open(entry, state.terms(), factory, stop);
+        MachineOpener.requireFit(entry.key(), machine, state.terms());
+        return prepared(
+                entry, handle(group, entry.group, machine), state.withAppliedIndex(machine.appliedIndex()), null);
+    }
+
+    /** Opens the state machine. An on-disk one that is behind the start of the log is restored from the snapshot. */
+    private ReplicaMachine open(
+            ReplicaCatalog.Entry entry, TermRuns log, StateMachineFactory factory, StopSignal stop) {
+        SnapshotRecord snapshot = entry.snapshot;
+        ReplicaMachine machine = machines.open(entry.key(), factory, snapshot, stop);
+        long compacted = log.firstIndex() - 1;
+        if (machine.appliedIndex() >= compacted
+                || snapshot == null
+                || snapshot.index() < compacted
+                || !machines.isIntact(snapshot)) {
+            return machine;
+        }
+        LOG.warn(
+                "{} state machine is at index {}, but the log starts at {}; restoring the snapshot at index {}",
+                entry.key(),
+                machine.appliedIndex(),
+                log.firstIndex(),
+                snapshot.index());
+        MachineOpener.close(entry.key(), machine::close);
+        // Recorded first, so that a half-restored state machine is not trusted after a crash.
+        SnapshotRecord installing = snapshot.withInstalling(true);
+        engine.await(engine.saveRecord(snapshot.groupId(), write(installing)), RECORD_TIMEOUT);
+        entry.snapshot = installing;
+        return machines.open(entry.key(), factory, installing, stop);
+    }
+
+    private static void requireAgreement(GroupRecord record, GroupConfig group, StateMachineKind kind) {
+        String which = "group " + group.groupId() + " is recorded on this host ";
+        if (record.replicaId() != group.replicaId() && group.replicaId() != GroupConfig.JOINING) {
+            throw new FlotillaException.InvalidRequest(
+                    which + "with replica " + record.replicaId() + ", the start says replica " + group.replicaId());
+        }
+        if (record.kindCode() != kind.code()) {
+            throw new FlotillaException.InvalidRequest(which + "with a state machine of kind "
+                    + StateMachineKind.ofCode(record.kindCode()) + ", the start says " + kind);
+        }
+        if (group.founders() != null && !group.foundingMembership().equals(record.founding())) {
+            throw new FlotillaException.InvalidRequest(
+                    which + "with founders " + record.founding().voters() + ", the start says " + group.founders());
+        }
+    }
+
+    /** Prepares a replica that a group has added. It starts with an empty log and knows only the inviting leader. */
+    Prepared prepareInvited(Invitation invitation, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+        SortedMap<Long, Member> members = new TreeMap<>();
+        // The leader's host may have connected with another store before, which no longer counts.
+        members.put(
+                invitation.leaderId(),
+                Member.of(invitation.leaderHost(), MemberRole.VOTER).withStore(invitation.leaderStore()));
+        members.put(invitation.replicaId(), Member.of(config.hostId(), MemberRole.LEARNER));
+        Membership known = Membership.of(members, new TreeSet<>(), members.lastKey());
+        ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
+                invitation.groupId(),
+                invitation.replicaId(),
+                invitation.groupUid(),
+                factory.kind().code(),
+                known));
+        ReplicaKey key = entry.key();
+        ReplicaMachine machine = machines.open(key, factory, null, stop);
+        if (machine.appliedIndex() > 0) {
+            throw MachineOpener.refused(
+                    key,
+                    machine,
+                    key + " is a new replica, but its state machine has data already, up to index "
+                            + machine.appliedIndex() + "; delete the data of the former replica and join again");
+        }
+        return prepared(
+                entry,
+                handle(group, entry.group, machine),
+                new InitialState(HardState.EMPTY, new TermRuns(0, 0), 1, known, 0),
+                new LogWrite(key, invitation.groupUid(), 1, HardState.EMPTY, 0, List.of(), 0));
+    }
+
+    /** Creates the successor of a released state machine from the snapshot that its replica has installed. */
+    Prepared prepareInstalled(
+            ReplicaCatalog.Entry entry,
+            ReplicaHandle before,
+            StateMachineFactory factory,
+            InitialState next,
+            StopSignal stop) {
+        entry.snapshot = before.snapshot();
+        ReplicaMachine machine = machines.open(before.key(), factory, entry.snapshot, stop);
+        ReplicaHandle handle = new ReplicaHandle(
+                before.config(), before.groupUid(), before.worker(), before.membership(), machine, engine.memory());
+        return prepared(entry, handle, next.withAppliedIndex(machine.appliedIndex()), null);
+    }
+
+    private ReplicaHandle handle(GroupConfig group, GroupRecord record, ReplicaMachine machine) {
+        return new ReplicaHandle(
+                group.withoutFounders().withReplicaId(record.replicaId()),
+                record.groupUid(),
+                engine.workerOf(group.groupId()),
+                record.founding(),
+                machine,
+                engine.memory());
+    }
+
+    private Prepared prepared(
+            ReplicaCatalog.Entry entry, ReplicaHandle handle, InitialState state, @Nullable LogWrite firstWrite) {
+        long groupId = entry.group.groupId();
+        List<RecordWrite> records = new ArrayList<>();
+        if (firstWrite != null) {
+            records.add(new RecordWrite(RecordKeys.groupKey(groupId), RecordCodec.encode(entry.group)));
+        }
+        if (!handle.config().equals(entry.settings)) {
+            records.add(new RecordWrite(
+                    RecordKeys.settingsKey(groupId),
+                    RecordCodec.encode(new StoredRecord.SettingsRecord(handle.config()))));
+        }
+        SnapshotRecord snapshot = entry.snapshot;
+        if (snapshot != null) {
+            handle.publishSnapshot(snapshot.withInstalling(false));
+            if (snapshot.installing()) {
+                records.add(write(snapshot.withInstalling(false)));
+            }
+        }
+        // After a membership change the initial members may be gone, so the replica no longer waits for them.
+        boolean waits = !ReplicaCatalog.hasJoined(entry.group)
+                && state.memberships().get(state.memberships().size() - 1).index() <= 1;
+        List<String> waitFor = waits ? otherHosts(entry.group.founding()) : List.of();
+        return new Prepared(entry, new Control.Start(handle, state, firstWrite, records, waitFor, null));
+    }
+
+    private static RecordWrite write(SnapshotRecord snapshot) {
+        return new RecordWrite(RecordKeys.snapshotKey(snapshot.groupId()), RecordCodec.encode(snapshot));
+    }
+
+    private List<String> otherHosts(Membership initial) {
+        return initial.all().values().stream()
+                .filter(host -> !host.equals(config.hostId()))
+                .toList();
+    }
+}

@@ -1,0 +1,81 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.codec.GroupUid;
+import io.flotilla.codec.StoredRecord.GroupRecord;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.snapshot.FileSnapshotStorage;
+import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.snapshot.SnapshotReader;
+import io.flotilla.snapshot.SnapshotWriter;
+import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.SnapshotStorage.NewFile;
+import io.flotilla.spi.SnapshotStorage.StoredFile;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * A snapshot that was exported, in the storage of a host that is to begin a group with it: the same state, under the identity and the members of the new group.
+ *
+ * @param group as the host records it
+ * @param snapshot as the host records it; its machine has still to take it over
+ */
+public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
+    /**
+     * Copies {@code file} into {@code storage}, where it is durable when this returns. Blocks.
+     *
+     * @param founding with its founders
+     * @throws FlotillaException.BadSnapshot if the file is not a whole snapshot of that group
+     * @throws FlotillaException.SnapshotFailed if it cannot be written
+     */
+    public static SnapshotImport copy(Path file, SnapshotStorage storage, String deployment, GroupConfig founding) {
+        try (StoredFile source = FileSnapshotStorage.openFile(file)) {
+            SnapshotReader reader = new SnapshotReader(source);
+            reader.verify();
+            SnapshotHeader header = reader.header();
+            if (header.groupId() != founding.groupId()) {
+                throw new FlotillaException.BadSnapshot(
+                        file + " is a snapshot of group " + header.groupId() + ", not of group " + founding.groupId(),
+                        null);
+            }
+            return copy(reader, storage, deployment, founding);
+        } catch (IOException e) {
+            throw new FlotillaException.BadSnapshot(file + " cannot be imported: " + e.getMessage(), e);
+        }
+    }
+
+    private static SnapshotImport copy(
+            SnapshotReader reader, SnapshotStorage storage, String deployment, GroupConfig founding) {
+        SnapshotHeader was = reader.header();
+        Membership members = founding.foundingMembership();
+        long groupId = founding.groupId();
+        long groupUid =
+                GroupUid.ofImport(GroupUid.of(deployment, groupId, members), was.groupUid(), was.index(), was.term());
+        SnapshotHeader header = new SnapshotHeader(
+                groupId,
+                groupUid,
+                was.index(),
+                was.term(),
+                was.commandIndex(),
+                was.kindCode(),
+                new MembershipEntry(1, 1, members)); // where every founding membership stands
+        String name = groupId + "-" + founding.replicaId() + "-" + was.index();
+        long length;
+        long checksum;
+        try (NewFile copy = storage.create(name)) {
+            SnapshotWriter writer = new SnapshotWriter(copy, header);
+            length = writer.finishAs(reader);
+            checksum = writer.checksum();
+            copy.commit();
+        } catch (IOException e) {
+            throw new FlotillaException.SnapshotFailed("snapshot " + name + " cannot be written: " + e, e);
+        }
+        return new SnapshotImport(
+                new GroupRecord(groupId, founding.replicaId(), groupUid, was.kindCode(), members),
+                new SnapshotRecord(
+                        groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true));
+    }
+}

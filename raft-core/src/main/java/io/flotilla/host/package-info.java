@@ -1,0 +1,5 @@
+/** Internal: the parts of {@link io.flotilla.NodeHost} that admit requests, start replicas and report health. */
+@NullMarked
+package io.flotilla.host;
+
+import org.jspecify.annotations.NullMarked;

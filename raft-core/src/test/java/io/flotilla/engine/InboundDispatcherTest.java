@@ -1,0 +1,196 @@
+package io.flotilla.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.codec.FrameType;
+import io.flotilla.codec.FrameWriter;
+import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HandshakeCodec;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.Lane;
+import io.flotilla.config.Limits;
+import io.flotilla.config.NodeHostConfig;
+import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.model.StorePoint;
+import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.Clock;
+import io.flotilla.spi.EngineAgent;
+import io.flotilla.spi.FrameParts;
+import io.flotilla.spi.HandshakeRefusedException;
+import io.flotilla.spi.HandshakeRefusedException.Reason;
+import io.flotilla.testkit.CapturedTransport;
+import io.flotilla.testkit.InMemoryDisk;
+import io.flotilla.testkit.SeededRandom;
+import io.flotilla.testkit.TestFrames;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Whom a host lets in, and from when on it counts what that one says (handshake of WIRE.md). */
+class InboundDispatcherTest {
+    private final Clock clock = () -> 1;
+    private final List<EngineAgent> agents = new ArrayList<>();
+    private final CapturedTransport transport = new CapturedTransport();
+    private final InMemoryDisk disk = new InMemoryDisk();
+    private final Engine engine = engine();
+
+    private Engine engine() {
+        NodeHostConfig config = NodeHostConfig.builder(
+                        "sim",
+                        "h1",
+                        Path.of("simulated", "h1"),
+                        disk.factory(),
+                        (deployment, host, address, time) -> transport)
+                .clock(clock)
+                .random(new SeededRandom(2))
+                .agentRunner(this::add)
+                .build();
+        try {
+            return new Engine(config, disk.open(), transport, clock, new SeededRandom(3), GroupEvents.NONE);
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Nobody runs an agent but {@link #runAll}. */
+    private AgentRunner.Running add(EngineAgent agent, AgentRunner.FailureListener onFailure) {
+        agents.add(agent);
+        return new AgentRunner.Running() {
+            @Override
+            public void wake() {}
+
+            @Override
+            public boolean stop(long timeoutMs) {
+                return true;
+            }
+        };
+    }
+
+    private void runAll() throws Exception {
+        boolean any = true;
+        while (any) {
+            any = false;
+            for (EngineAgent agent : agents) {
+                any |= agent.doWork() > 0;
+            }
+        }
+    }
+
+    private static Handshake of(int version, String deployment, String hostId, long store, int maxFrameBytes) {
+        return new Handshake(version, version, deployment, hostId, store, 1, Lane.MESSAGES, maxFrameBytes, 0, "h1");
+    }
+
+    private static Handshake at(String address, String deployment) {
+        int max = Limits.MAX_FRAME_BYTES;
+        return new Handshake(
+                1, 1, deployment, "h2", 5, 1, Lane.MESSAGES, max, 0, "h1", address, StorePoint.NONE, StorePoint.NONE);
+    }
+
+    private static Handshake calling(String hostId, String target) {
+        return new Handshake(1, 1, "sim", hostId, 5, 1, Lane.MESSAGES, Limits.MAX_FRAME_BYTES, 0, target);
+    }
+
+    private String accept(Handshake handshake, @Nullable String called, @Nullable String certified)
+            throws HandshakeRefusedException {
+        byte[] bytes = HandshakeCodec.encode(handshake);
+        return transport.listener().accept(new UnsafeBuffer(bytes), 0, bytes.length, called, certified);
+    }
+
+    private void assertRefused(
+            Handshake handshake, @Nullable String called, @Nullable String certified, Reason reason) {
+        assertThatThrownBy(() -> accept(handshake, called, certified))
+                .isInstanceOfSatisfying(
+                        HandshakeRefusedException.class,
+                        refused -> assertThat(refused.reason()).isEqualTo(reason));
+    }
+
+    @Test
+    void whoIsNotWhoWasCalledIsRefused() throws HandshakeRefusedException {
+        int max = Limits.MAX_FRAME_BYTES;
+        assertRefused(of(2, "sim", "h2", 5, max), null, null, Reason.VERSION);
+        assertRefused(of(1, "other", "h2", 5, max), null, null, Reason.DEPLOYMENT);
+        assertRefused(of(1, "sim", "h2", 5, max), "h3", null, Reason.HOST);
+        assertRefused(of(1, "sim", "h2", 5, max), null, "h3", Reason.CERTIFICATE);
+        assertRefused(of(1, "sim", "h2", 5, max - 1), null, null, Reason.LIMITS);
+        assertThat(accept(of(1, "sim", "h2", 5, max), "h2", "h2")).isEqualTo("h2");
+        assertRefused(of(1, "sim", "h2", 6, max), "h2", "h2", Reason.STORE_INCARNATION);
+    }
+
+    @Test
+    void aRefusalIsToldUntilTheHostComesWithItsOwnStore() throws HandshakeRefusedException {
+        int max = Limits.MAX_FRAME_BYTES;
+        accept(of(1, "sim", "h2", 5, max), null, null);
+        assertRefused(of(1, "sim", "h2", 6, max), null, null, Reason.STORE_INCARNATION);
+        accept(of(1, "sim", "h3", 7, max), null, null);
+        assertThat(engine.wipedHosts()).singleElement().asString().contains("host h2 is refused");
+        accept(of(1, "sim", "h2", 5, max), null, null);
+        assertThat(engine.wipedHosts()).isEmpty();
+    }
+
+    @Test
+    void whereAHostIsCountsOnceItIsLetInAndIsRecorded() throws Exception {
+        assertRefused(at("liar:1", "other"), null, null, Reason.DEPLOYMENT);
+        assertThat(engine.addresses().addresses()).containsOnlyKeys("h1");
+        accept(at("there:2", "sim"), null, null);
+        assertThat(engine.addresses().addresses()).containsEntry("h2", "there:2");
+        runAll();
+        disk.crash();
+        assertThat(disk.open().records()).containsKey(AddressBook.key("h2"));
+        byte[] hello = transport.listener().handshake("h2");
+        assertThat(HandshakeCodec.decode(new UnsafeBuffer(hello), 0, hello.length)
+                        .address())
+                .isEqualTo("h1:1");
+    }
+
+    @Test
+    void whoWantsAnotherHostOrHasTheNameOfThisOneIsRefused() {
+        assertRefused(calling("h2", "h3"), null, null, Reason.HOST);
+        assertRefused(calling("h1", "h1"), null, null, Reason.HOST);
+    }
+
+    @Test
+    void whatAHostSaysCountsWhenItsPinIsOnDisk() throws Exception {
+        accept(of(1, "sim", "h2", 5, Limits.MAX_FRAME_BYTES), null, null);
+        byte[] frame = TestFrames.frame(FrameType.CONTROL, new byte[0]);
+        transport.listener().onFrame("h2", new UnsafeBuffer(frame), 0, frame.length);
+        byte[] request = TestFrames.frame(FrameType.REQUEST, new byte[0]);
+        transport.listener().onFrame("h2", new UnsafeBuffer(request), 0, request.length);
+        assertThat(engine.counters()).containsEntry("frames_dropped_inbound", 2L);
+        runAll();
+        assertThat(engine.pins().isPinned("h2")).isTrue();
+        transport.listener().onFrame("h2", new UnsafeBuffer(frame), 0, frame.length);
+        assertThat(engine.counters()).containsEntry("frames_dropped_inbound", 2L);
+    }
+
+    @Test
+    void framesOfANewerReleaseAreLeftAlone() {
+        byte[] unknown = TestFrames.frame(99, new byte[4]);
+        assertThatCode(() -> transport.listener().onFrame("h2", new UnsafeBuffer(unknown), 0, unknown.length))
+                .doesNotThrowAnyException();
+    }
+
+    /** Ids are random, and an earlier incarnation of this host may have had more workers: neither is a fault of who answers. */
+    @Test
+    void anAnswerThatBelongsToNoWorkerIsLeftAlone() {
+        FrameWriter writer = new FrameWriter();
+        writer.begin(FrameType.RESPONSE);
+        writer.add(new HostResponse.TransferOk(Long.MAX_VALUE));
+        FrameParts parts = new FrameParts();
+        writer.finish(parts);
+        UnsafeBuffer frame = new UnsafeBuffer(new byte[parts.totalLength()]);
+        int end = 0;
+        for (int i = 0; i < parts.count(); i++) {
+            frame.putBytes(end, parts.array(i), parts.offset(i), parts.length(i));
+            end += parts.length(i);
+        }
+        int length = end;
+        assertThatCode(() -> transport.listener().onFrame("h2", frame, 0, length))
+                .doesNotThrowAnyException();
+    }
+}

@@ -1,0 +1,88 @@
+package io.flotilla.engine.worker;
+
+import static org.assertj.core.api.Assertions.as;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.INTEGER;
+
+import io.flotilla.codec.HostRequest;
+import io.flotilla.config.Limits;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryBlockBuilder;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.Message;
+import io.flotilla.spi.FrameParts;
+import io.flotilla.testkit.CapturedTransport;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** What goes into which frame, and which requests never left: their callers are told that nothing happened, so it must be true of each. */
+class OutboundTest {
+    private final ArrayDeque<Boolean> taken = new ArrayDeque<>();
+    /** Of control frames, which overtake others, and of others. */
+    private final List<Integer> controlBytes = new ArrayList<>();
+
+    private final List<Integer> dataBytes = new ArrayList<>();
+    private int flushes;
+    private final Outbound outbound = new Outbound(new CapturedTransport() {
+        @Override
+        public boolean send(String hostId, FrameParts frame) {
+            (frame.isControl() ? controlBytes : dataBytes).add(frame.totalLength());
+            return taken.remove();
+        }
+
+        @Override
+        public void flush() {
+            flushes++;
+        }
+    });
+
+    @Test
+    void whatBringsNoEntriesOvertakesWhatDoes() {
+        taken.addAll(List.of(true, true));
+        EntryBlock block = EntryBlockBuilder.single(EntryKind.COMMAND, new byte[1_000], 1, 3, 7);
+        outbound.send("h2", new Message.Replicate(1, 7, 1, 2, 3, 0, 0, 0, List.of(block)));
+        outbound.send("h2", new Message.RequestVote(2, 7, 1, 2, 3, 0, 0, false));
+        outbound.flush();
+        assertThat(controlBytes).singleElement(as(INTEGER)).isLessThan(1_000);
+        assertThat(dataBytes).singleElement(as(INTEGER)).isGreaterThan(1_000);
+        assertThat(flushes).isEqualTo(1);
+        outbound.flush();
+        assertThat(flushes).as("with nothing to send").isEqualTo(1);
+    }
+
+    /** Whoever else completes a request, or this thread between its turns, has to wake the worker to send the answer. */
+    @Test
+    void onlyTheWorkersThreadIsInItsTurnAndOnlyUntilTheFlush() {
+        assertThat(outbound.isInTurn()).isFalse();
+        outbound.beginTurn();
+        assertThat(outbound.isInTurn()).isTrue();
+        assertThat(CompletableFuture.supplyAsync(outbound::isInTurn).join()).isFalse();
+        outbound.flush();
+        assertThat(outbound.isInTurn()).isFalse();
+    }
+
+    @Test
+    void whatWasInAFrameThatWasTakenHasLeft() {
+        taken.addAll(List.of(true, false));
+        sendInFramesOfTheirOwn(1, 2);
+        assertThat(outbound.unsent()).containsExactly(2L);
+    }
+
+    @Test
+    void whatWasInTheFrameBehindADroppedOneHasLeft() {
+        taken.addAll(List.of(false, true));
+        sendInFramesOfTheirOwn(3, 4);
+        assertThat(outbound.unsent()).containsExactly(3L);
+    }
+
+    private void sendInFramesOfTheirOwn(long... requestIds) {
+        for (long id : requestIds) {
+            outbound.send("h2", new HostRequest.Propose(id, 1, 7, 1_000, new byte[Limits.MAX_PAYLOAD_BYTES]));
+        }
+        outbound.flush();
+        assertThat(taken).as("frames that were not sent").isEmpty();
+    }
+}

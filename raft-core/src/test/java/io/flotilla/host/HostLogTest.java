@@ -1,0 +1,63 @@
+package io.flotilla.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.flotilla.LeaderInfo;
+import io.flotilla.NodeHost;
+import io.flotilla.model.Membership;
+import io.flotilla.replica.ReplicaStatus;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** The log names every group that changed, and no other. */
+class HostLogTest {
+    private final Logger logger = (Logger) LoggerFactory.getLogger(NodeHost.class);
+    private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+
+    @BeforeEach
+    void listen() {
+        lines.start();
+        logger.setLevel(Level.INFO);
+        logger.addAppender(lines);
+    }
+
+    @AfterEach
+    void leave() {
+        logger.detachAppender(lines);
+        logger.setLevel(null);
+    }
+
+    @Test
+    void groupsThatCannotBeServedAreNamedAndThoseThatCanAgain() {
+        HostLog log = new HostLog("h1", 0);
+        log.write(TimeUnit.SECONDS.toNanos(1), groups(0));
+        log.write(TimeUnit.SECONDS.toNanos(5), groups(0));
+        log.write(TimeUnit.SECONDS.toNanos(7), groups(2));
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .containsExactly(
+                        "5 groups: 1, 2, 3, 4, 5 cannot be served: the first is without a leader",
+                        "4 groups: 2, 3, 4, 5 can be served again");
+    }
+
+    /** Group 1 has no leader, the others have this one; 0 for none. */
+    private static Map<Long, ReplicaStatus> groups(long others) {
+        Map<Long, ReplicaStatus> groups = new TreeMap<>();
+        for (long group = 1; group <= 5; group++) {
+            long leader = group == 1 ? 0 : others;
+            LeaderInfo led = new LeaderInfo(group, leader, leader == 0 ? "" : "h" + leader, 1);
+            Membership members = Membership.ofVoters(new TreeMap<>(Map.of(1L, "h1", 2L, "h2")));
+            groups.put(group, new ReplicaStatus(members, 0, led, "follower", "without a leader"));
+        }
+        return groups;
+    }
+}
