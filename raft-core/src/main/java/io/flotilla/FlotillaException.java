@@ -3,7 +3,8 @@ package io.flotilla;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a request failed. A type per cause; {@link #outcome()} says what may have happened. Made without a stack trace where load decides how often.
+ * The base class of request failures, with one subclass per cause. {@link #outcome()} tells whether the request may
+ * have taken effect. Exceptions that are frequent under load have no stack trace.
  */
 public abstract sealed class FlotillaException extends RuntimeException {
     private final Outcome outcome;
@@ -13,12 +14,12 @@ public abstract sealed class FlotillaException extends RuntimeException {
         this.outcome = outcome;
     }
 
-    /** What the failed request may have done. */
+    /** Returns whether the failed request may have taken effect. */
     public final Outcome outcome() {
         return outcome;
     }
 
-    /** Settings, arguments or data contradict one another: the caller must change something. */
+    /** Settings, arguments or stored data are invalid or inconsistent. Correct them before retrying. */
     public static final class InvalidRequest extends FlotillaException {
         public InvalidRequest(String message) {
             super(Outcome.NOT_APPLIED, message, null, true);
@@ -40,7 +41,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** No replica of the group runs on this host, and, for a proposal that may be forwarded, on no other that is connected. */
+    /** This host runs no replica of the group. For a proposal that may be forwarded, no connected host does either. */
     public static final class UnknownGroup extends FlotillaException {
         public UnknownGroup(long groupId) {
             super(
@@ -51,7 +52,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** This replica is not the leader, and the caller asked not to be forwarded. */
+    /** This replica is not the leader, and the caller disabled forwarding. */
     public static final class NotLeader extends FlotillaException {
         private final LeaderInfo leader;
 
@@ -60,62 +61,76 @@ public abstract sealed class FlotillaException extends RuntimeException {
             this.leader = leader;
         }
 
-        /** The leader as this replica knows it. */
+        /** Returns the leader known to this replica. */
         public LeaderInfo leader() {
             return leader;
         }
     }
 
-    /** The group had no leader that is known here before the deadline, or the caller would not wait for one: try again later. */
+    /** No leader was known before the deadline, or the caller chose not to wait for one. Retry later. */
     public static final class NoLeader extends FlotillaException {
         public NoLeader(long groupId) {
             super(Outcome.NOT_APPLIED, "group " + groupId + " has no known leader now; try again", null, false);
         }
     }
 
-    /** A limit is reached (the message says which): back off and try again. */
+    /** A limit was reached; the message names it. Back off and retry. */
     public static final class Busy extends FlotillaException {
         public Busy(String reason) {
             super(Outcome.NOT_APPLIED, reason, null, false);
         }
     }
 
-    /** The deadline passed, or is too near for what is under way. Outcome unknown if the request may have entered a log. */
+    /**
+     * The deadline passed, or cannot be met at the current load. The outcome is unknown if the request may have been
+     * appended to a log.
+     */
     public static final class DeadlineExceeded extends FlotillaException {
         public DeadlineExceeded(Outcome outcome, String message) {
             super(outcome, message, null, false);
         }
     }
 
-    /** The leader that had taken the request lost its leadership, or the connection to it broke, before the result was known; or there is no connection to it (nothing was sent: not applied). */
+    /**
+     * The leader that accepted the request stepped down, or the connection to it broke, before the result was known.
+     * Also used when there is no connection to the leader; then nothing was sent and the outcome is
+     * {@link Outcome#NOT_APPLIED}.
+     */
     public static final class LeadershipLost extends FlotillaException {
         public LeadershipLost(Outcome outcome, String message) {
             super(outcome, message, null, false);
         }
     }
 
-    /** Host or replica is stopping or stopped. */
+    /** The host or replica is stopping or has stopped. */
     public static final class Stopped extends FlotillaException {
         public Stopped(Outcome outcome, String message) {
             super(outcome, message, null, false);
         }
     }
 
-    /** The replica failed by itself (state machine, corrupt log, fenced store) and takes no part until that is mended. */
+    /**
+     * The replica is disabled by a local failure (state machine, corrupt log, fenced store) until the cause is fixed.
+     */
     public static final class Unavailable extends FlotillaException {
         public Unavailable(Outcome outcome, String message, @Nullable Throwable cause) {
             super(outcome, message, cause, true);
         }
     }
 
-    /** No snapshot was made, and nothing else is wrong with the replica: the message says why, and another may be asked for. */
+    /**
+     * A snapshot failed; the message gives the reason. The replica is otherwise healthy, and the call can be retried.
+     */
     public static final class SnapshotFailed extends FlotillaException {
         public SnapshotFailed(String message, @Nullable Throwable cause) {
             super(Outcome.NOT_APPLIED, message, cause, true);
         }
     }
 
-    /** A file cannot be imported: damaged, cut off, no snapshot at all, of another group or of a newer release. The message says which. */
+    /**
+     * A file cannot be imported: it is corrupt, truncated, not a snapshot, or from another group or a newer release.
+     * The message says which.
+     */
     public static final class BadSnapshot extends FlotillaException {
         public BadSnapshot(String message, @Nullable Throwable cause) {
             super(Outcome.NOT_APPLIED, message, cause, true);
@@ -129,18 +144,22 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** A blocking call was made from a callback or from an engine thread, where it could wait for itself. */
+    /** A blocking method was called from a callback or an engine thread, where it could deadlock. */
     public static final class WouldDeadlock extends FlotillaException {
         public WouldDeadlock(String call) {
             super(
                     Outcome.NOT_APPLIED,
-                    call + " blocks and was called from an engine thread; use the asynchronous form there",
+                    call + " is a blocking call and is not allowed on an engine thread; use the asynchronous form "
+                            + "there",
                     null,
                     true);
         }
     }
 
-    /** A data directory cannot be used as asked; the message names both sides. */
+    /**
+     * A data directory cannot be used as configured. For a mismatch, the message gives the stored and configured
+     * values.
+     */
     public static final class BadDirectory extends FlotillaException {
         public BadDirectory(String message, @Nullable Throwable cause) {
             super(Outcome.NOT_APPLIED, message, cause, true);

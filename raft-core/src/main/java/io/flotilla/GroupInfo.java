@@ -5,21 +5,22 @@ import java.util.Collections;
 import java.util.SortedMap;
 
 /**
- * One replica as it is now.
+ * The current state of one replica.
  *
- * @param groupId the group
- * @param replicaId this replica
- * @param membership of the group, as this replica has applied it
- * @param membershipIndex log index of the entry that made it; the config change id
- * @param role follower, pre_candidate, candidate, leader, learner, or "waiting" before it takes part, "installing" while it takes over a snapshot, "quarantined", "failed"
- *     or "removed" when it does no more
- * @param leader who leads
- * @param lastIndex last entry of the log
- * @param commitIndex last entry known to be committed
- * @param appliedIndex last entry applied by the state machine
- * @param firstIndex first entry still in the log
- * @param status why it is not moving, in words; "ok" when it is
- * @param matched where this replica leads: up to which index each member has the log durably, by replicaId, as of about a second ago; empty elsewhere
+ * @param groupId the group id
+ * @param replicaId the replica id
+ * @param membership the group's membership, as applied by this replica
+ * @param membershipIndex the log index of that membership's entry (the config change id)
+ * @param role "follower", "pre_candidate", "candidate", "leader" or "learner"; "waiting" before the replica is active;
+ *     "installing" while it installs a snapshot; "quarantined", "failed" or "removed" when it is disabled
+ * @param leader the leader known to this replica
+ * @param lastIndex the index of the last log entry
+ * @param commitIndex the highest index known to be committed
+ * @param appliedIndex the highest index applied by the state machine
+ * @param firstIndex the index of the first entry still in the log
+ * @param status "ok", or a message that explains why the replica is not making progress
+ * @param matched on a leader, each member's match index (its last durable entry) by replica id, up to about a second
+ *     old; otherwise empty
  */
 public record GroupInfo(
         long groupId,
@@ -34,7 +35,7 @@ public record GroupInfo(
         long firstIndex,
         String status,
         SortedMap<Long, Long> matched) {
-    /** Without {@code matched}. */
+    /** Creates an instance with an empty {@code matched}. */
     public GroupInfo(
             long groupId,
             long replicaId,

@@ -3,11 +3,12 @@ package io.flotilla;
 import java.util.List;
 
 /**
- * Whether a host can do its work, as a load balancer or an operator asks.
+ * The liveness and readiness of a host, for load balancers and operators.
  *
- * @param live false once the host takes no part any more: it has to be opened again, or its directory needs care
- * @param ready true if the host can serve every group that it has a replica of: each takes part and knows a leader, and there is space for writes
- * @param problems what is wrong, a line each in words; empty when nothing is
+ * @param live false once the host is closed or disabled: it must be reopened, or its data directory needs attention
+ * @param ready true if the host can serve all its groups: every replica, except removed ones, is active and knows a
+ *     leader, no join is pending, and there is disk space for writes
+ * @param problems one message per problem; empty if there are none
  */
 public record HostHealth(boolean live, boolean ready, List<String> problems) {
     public HostHealth {

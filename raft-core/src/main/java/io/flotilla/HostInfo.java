@@ -7,18 +7,18 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * A host as it is now.
+ * The current state of a host.
  *
- * @param deployment name of the deployment
- * @param hostId name of this host
- * @param address where it listens
- * @param storeIncarnation incarnation of its log store
- * @param groups its replicas, by group id
+ * @param deployment the deployment name
+ * @param hostId the host id
+ * @param address the listen address
+ * @param storeIncarnation the incarnation (unique id) of the host's log store
+ * @param groups the host's replicas, ordered by group id
  * @param connections outbound connections by host id
- * @param store figures of the log store
- * @param counters what the engine has done since the host was opened, by name
- * @param underWay what waits, by name: bytes and numbers of proposals, reads, messages without acknowledgement and so on. Looked at about once a second;
- *     what is not named is 0, and a host at rest names nothing
+ * @param store log store statistics
+ * @param counters engine counters since the host was opened, by name
+ * @param underWay gauges of pending work, by name: sizes and counts of proposals, reads, unacknowledged messages and so
+ *     on. Sampled about once a second. Gauges that are 0 are omitted, so the map is empty on an idle host
  */
 public record HostInfo(
         String deployment,

@@ -1,32 +1,37 @@
 package io.flotilla;
 
 /**
- * Told what changes on a host; see {@link io.flotilla.config.NodeHostConfig.Builder#listener}. Called by one thread of its own, which looks at the host a few times a
- * second: a listener may take its time and never slows the engine. What came and went between two looks is not told, and the last state always is. What a listener
- * throws is logged.
+ * Receives a host's state changes; see {@link io.flotilla.config.NodeHostConfig.Builder#listener}.
+ *
+ * <p>A dedicated thread polls the host a few times a second and calls the listener, so a slow listener never delays the
+ * engine. A change that is undone between two polls is not reported, but the latest state always is. Exceptions thrown
+ * by the listener are logged.
  */
 public interface HostListener {
-    /** This host's replica knows another leader of a group, or a newer term of the same; none while {@link LeaderInfo#isKnown} is false. */
+    /**
+     * Called when the local replica sees a different leader, or the same leader in a newer term.
+     * {@link LeaderInfo#isKnown} is false if it knows no leader.
+     */
     default void onLeaderChanged(LeaderInfo leader) {}
 
-    /** A replica takes part and knows a leader. Told again whenever it had not. */
+    /** Called each time a replica becomes ready: it is active and knows a leader. */
     default void onReplicaReady(long groupId, long replicaId) {}
 
-    /** A replica takes no part any more, for a reason in words; see {@link NodeHost#resume}. */
+    /** Called when a failure disables a replica; see {@link NodeHost#resume}. */
     default void onReplicaFailed(long groupId, long replicaId, String reason) {}
 
-    /** A group has removed this host's replica. */
+    /** Called when the local replica has been removed from its group. */
     default void onReplicaRemoved(long groupId, long replicaId) {}
 
-    /** This host has a connection to another one. */
+    /** Called when a connection to another host is established. */
     default void onConnected(String hostId) {}
 
-    /** The connection to another host is gone, or could not be made, for a reason in words. */
+    /** Called when a connection to another host is lost or cannot be established. */
     default void onDisconnected(String hostId, String reason) {}
 
-    /** The disk of the log store is full: proposals are refused until there is space. */
+    /** Called when the log store's disk is full. Proposals are rejected until there is free space. */
     default void onStoreFull() {}
 
-    /** The log store has space again. */
+    /** Called when the log store has free space again. */
     default void onStoreHasSpace() {}
 }

@@ -1,12 +1,12 @@
 package io.flotilla;
 
 /**
- * Who leads a group, as one replica knows it; may be out of date.
+ * The leader of a group as known to one replica. May be stale.
  *
- * @param groupId the group
- * @param replicaId the leader's replica id; 0 when none is known
- * @param hostId the leader's host; empty when none is known
- * @param term the term this replica is in
+ * @param groupId the group id
+ * @param replicaId the leader's replica id; 0 if unknown
+ * @param hostId the leader's host id; empty if unknown
+ * @param term the local replica's current term
  */
 public record LeaderInfo(long groupId, long replicaId, String hostId, long term) {
     /** True if a leader is known. */

@@ -57,13 +57,16 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process' part in a deployment: it holds replicas of many groups, which share its threads, its log store and one
- * connection per other host.
+ * One node of a deployment. It runs replicas of many Raft groups, which share its threads, its log store and two
+ * connections per peer, one in each direction.
  *
- * <p>Thread safe. Methods that answer a future do not block; futures complete exactly once, at the latest at their deadline (to about 20 ms), with
- * a value or a {@link FlotillaException}. What is chained to them without an executor runs on the engine's apply threads and must not block, or on the
- * completion executor that was configured. Blocking methods say so, and throw {@link
- * FlotillaException.WouldDeadlock} when called from there.
+ * <p>Thread safe. Methods that return a future do not block. A future completes exactly once, with a value or a
+ * {@link FlotillaException}, no later than about 20 ms after its deadline. Timeouts must be positive and are capped at
+ * one day.
+ *
+ * <p>Callbacks chained without an executor run on the configured completion executor, or by default on the engine's
+ * apply threads, where they must not block. Blocking methods are documented as such, and throw
+ * {@link FlotillaException.WouldDeadlock} when called from a callback or an engine thread.
  */
 public final class NodeHost implements AutoCloseable {
     /** A listener that takes longer is left behind. */
@@ -116,12 +119,13 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Opens a host: locks its directory, opens its log store, checks its identity against what is recorded there, and
-     * begins to listen. Blocks for disk and network set-up.
+     * Opens a host: locks the data directory, opens the log store, checks the configured identity against the stored
+     * one, and starts listening. Blocks for disk and network setup.
      *
-     * @throws FlotillaException.BadDirectory if the directory is in use, foreign, newer, or another host's
-     * @throws FlotillaException.InvalidRequest if settings contradict one another, the address cannot be bound, or the program lacks what Flotilla needs (flags of the
-     *     JVM, a version of a library)
+     * @throws FlotillaException.BadDirectory if the directory is in use, has a foreign or newer format, or belongs to
+     *     another host
+     * @throws FlotillaException.InvalidRequest if settings conflict, the address cannot be bound, or a required JVM
+     *     flag or library version is missing
      */
     public static NodeHost open(NodeHostConfig config) {
         Objects.requireNonNull(config, "config");
@@ -145,13 +149,17 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Starts a replica: a founding member (first start or restart), or by its record alone. Blocks while the state machine opens, or recovers from its
-     * newest snapshot. Returns before the replica
-     * takes part: {@link #ready} waits for that.
+     * Bootstraps, joins or restarts a replica, as {@code group} specifies. Blocks while the state machine opens or
+     * recovers from its latest snapshot. Returns before the replica is active; use {@link #ready} to wait for that.
      *
-     * @throws FlotillaException.InvalidRequest if it runs already, or contradicts the record: the message names both sides
-     * @throws FlotillaException.Unavailable if the state machine cannot be made or opened, its snapshot is missing or damaged, it knows more than the log or less than what the log has
-     *     forgotten, or the host takes no part any more
+     * <p>A replica that was removed from its group can rejoin with {@link GroupConfig#joining}, without being stopped
+     * first.
+     *
+     * @throws FlotillaException.InvalidRequest if the replica is already running or still stopping, or if {@code group}
+     *     conflicts with the stored configuration; the message then gives both values
+     * @throws FlotillaException.Unavailable if the state machine cannot be created or opened, its snapshot is missing
+     *     or corrupt, it is ahead of the log or needs compacted entries, or the host is disabled
+     * @throws FlotillaException.Stopped if the host is closed, or the replica is stopped during this call
      */
     public void startReplica(GroupConfig group, StateMachineFactory factory) {
         Objects.requireNonNull(group, "group");
@@ -190,27 +198,33 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Starts the replica of a group that was started on this host before; it gets the settings of its last start. See {@link
-     * #startReplica(GroupConfig, StateMachineFactory)}.
+     * Restarts a replica with the settings of its last start on this host. Blocks; see
+     * {@link #startReplica(GroupConfig, StateMachineFactory)}.
      *
-     * @throws FlotillaException.InvalidRequest if the group was never started here
+     * @throws FlotillaException.InvalidRequest if the group was never started here, or its replica was removed
      */
     public void startReplica(long groupId, StateMachineFactory factory) {
         requireOpen();
         startReplica(lifecycle.recordedSettings(groupId), factory);
     }
 
-    /** Stops this host's replica of a group, without leaving the group, or cancels a pending start or join. Completes when its state machine is closed. */
+    /**
+     * Stops the local replica without removing it from its group, or cancels a pending start or join. Completes when
+     * the state machine is closed. Fails with {@link FlotillaException.UnknownGroup} if there is nothing to stop.
+     */
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
         requireOpen();
         return lifecycle.stop(groupId);
     }
 
     /**
-     * Ends the quarantine of a group's replica on this host, once what caused it is mended. Completes when that is durable; the replica takes part from its
-     * next start, by {@link #startReplica(long, StateMachineFactory)} at once or when this host is opened again. That makes a new state machine and reads
-     * everything from the disk. Two kinds start again only with their host: a machine on disk that failed in {@code sync}, and any on a {@link LogDb} without
-     * {@link LogDb#recover recover}.
+     * Lifts the quarantine of the local replica. Call this after fixing the cause. Completes when the change is
+     * durable.
+     *
+     * <p>The replica becomes active at its next start, either immediately through
+     * {@link #startReplica(long, StateMachineFactory)} or after the host is reopened. That start creates a new state
+     * machine and reloads everything from disk. The host must be reopened if an on-disk state machine failed in
+     * {@code sync}, or if the {@link LogDb} does not implement {@link LogDb#recover recover}.
      *
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group, running or stopped
      */
@@ -220,15 +234,27 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Proposes a command, forwarding to the leader's host; while nobody leads, it waits. A host without a replica of the group asks the others where it is led; they have to be
-     * of a release that does the same. Fails with {@link FlotillaException.UnknownGroup} if none that is connected, or is within a second, has the group. The payload is copied before the call returns.
+     * Proposes a command and completes when it is committed and applied. Forwards it to the leader's host, and waits
+     * for a leader if there is none. The payload is copied before the call returns.
+     *
+     * <p>If this host has no replica of the group, or its replica was removed, it looks up the leader through its
+     * peers, which must run a version that supports leader lookup.
+     *
+     * @param payload at most {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES} bytes
+     * @return the state machine's result. Fails with {@link FlotillaException.UnknownGroup} if no peer that is
+     *     connected, or connects within a second, has the group, and with {@link FlotillaException.ResultUnavailable}
+     *     if a forwarded command was applied but its result does not fit in a frame. Check
+     *     {@link FlotillaException#outcome} before retrying
      */
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
         Objects.requireNonNull(payload, "payload");
         return requests.propose(groupId, payload.length, payload, null, 0, timeout, Routing.FORWARD);
     }
 
-    /** Proposes {@code length} bytes of {@code buffer} from {@code offset}; they are copied before the call returns. */
+    /**
+     * As {@link #propose(long, byte[], Duration)}, with the given routing, for {@code length} bytes of {@code buffer}
+     * at {@code offset}. The bytes are copied before the call returns.
+     */
     public CompletableFuture<ProposalResult> propose(
             long groupId, DirectBuffer buffer, int offset, int length, Duration timeout, Routing routing) {
         Objects.requireNonNull(buffer, "buffer");
@@ -238,8 +264,9 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Reads linearizably (ReadIndex, thesis §6.4) from this host's replica, whatever its role. A query is an object of this process: without a replica here it fails with {@link
-     * FlotillaException.UnknownGroup}.
+     * Performs a linearizable read (ReadIndex, Raft thesis §6.4) on the local replica, in any role. Queries are
+     * in-process objects and are not forwarded, so the read fails with {@link FlotillaException.UnknownGroup} if this
+     * host has no replica of the group or its replica was removed.
      */
     public CompletableFuture<@Nullable Object> read(long groupId, Object query, Duration timeout) {
         Objects.requireNonNull(query, "query");
@@ -247,11 +274,13 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Reads what this host's replica has applied, however old. Runs the state machine's lookup on the caller's thread.
+     * Reads the local replica's applied state, which may be arbitrarily stale. Runs the state machine's lookup on the
+     * calling thread.
      *
-     * @throws FlotillaException.UnknownGroup if no replica runs here
-     * @throws FlotillaException.LookupFailed with what the lookup threw
-     * @throws FlotillaException.Unavailable while the state machine is STUCK, or another is made from a snapshot
+     * @throws FlotillaException.UnknownGroup if no replica runs here, or it was removed
+     * @throws FlotillaException.LookupFailed if the lookup throws
+     * @throws FlotillaException.Unavailable if the state machine is STUCK, closed or being restored from a snapshot, or
+     *     the host is disabled because it bootstrapped a second cluster after its data was wiped
      */
     public @Nullable Object staleRead(long groupId, Object query) {
         Objects.requireNonNull(query, "query");
@@ -273,15 +302,19 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Hands leadership of a group to a voter; done at once if it leads already. Completes when the target leads, fails with the reason otherwise. Can be asked on any
-     * member's host.
+     * Transfers leadership to a voter. Can be called on any member's host. Completes when the target is the leader
+     * (immediately if it already is), and otherwise fails with the reason.
      */
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, long targetReplicaId, Duration timeout) {
         return requests.submit(
                 new TransferRequest(groupId, targetReplicaId, Request.timeoutNs(timeout), false), timeout);
     }
 
-    /** As {@link #transferLeadership(long, long, Duration)}, to the voter on a host. */
+    /**
+     * As {@link #transferLeadership(long, long, Duration)}, with the voter identified by its host.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, String targetHostId, Duration timeout) {
         Membership members = handle(groupId).membership();
         for (Map.Entry<Long, String> voter : members.voters().entrySet()) {
@@ -295,16 +328,21 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Changes who belongs to a group. New members come as learners; once they have caught up, one step makes {@code target} the members and removes the
-     * others. One operation that can be repeated: to ask for what is under way waits for it, to ask for what is done completes at once, and a target that
-     * comes early enough takes the place of the one before. A host that has lost its disk and is named again is replaced by a new replica.
+     * Replaces the membership of a group. New members join as learners. Once they have caught up, joint consensus
+     * switches to {@code target} and removes all other members. A host in {@code target} that has lost its disk gets a
+     * new replica.
      *
-     * <p>A learner never receives the entry that removes it. If it is called on a learner that {@code target} leaves out,
-     * this method therefore fails with outcome {@link Outcome#UNKNOWN}.
+     * <p>The call is idempotent: it waits if the same change is in progress, and completes immediately if the change is
+     * done. A different target replaces a pending change until joint consensus begins; after that, it waits for the
+     * change to finish.
      *
-     * @param target every host that shall be a member, by hostId; at least one voter
-     * @return completes with the membership that it led to; fails with {@link FlotillaException.DeadlineExceeded} while the change goes on, naming who is
-     *     missing, and with {@link FlotillaException.Busy} when another change has taken its place
+     * <p>A learner never receives the entry that removes it. If it is called on a learner that {@code target} leaves
+     * out, this method therefore fails with outcome {@link Outcome#UNKNOWN}.
+     *
+     * @param target all desired members by host id, including at least one voter
+     * @return the resulting membership. Fails with {@link FlotillaException.DeadlineExceeded}, naming the hosts needed,
+     *     if the timeout expires; the change then stays pending. Fails with {@link FlotillaException.Busy} if a later
+     *     change replaces this one, and with {@link FlotillaException.InvalidRequest} if {@code target} is invalid
      */
     public CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
         return requests.change(
@@ -366,11 +404,13 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Saves everything that this host's replica has applied. Machines in memory are saved by themselves too, as their {@link GroupConfig} says, those on disk only
-     * here. The log forgets what is saved as soon as every member has it.
+     * Takes a snapshot of the local replica's applied state. In-memory state machines also take snapshots
+     * automatically, as set in {@link GroupConfig}; on-disk ones do so only on demand. Entries covered by the snapshot
+     * are compacted once every member has them.
      *
-     * <p>Fails with {@link FlotillaException.SnapshotFailed} when the machine gave it up or the storage failed, as a full one does, and with {@link
-     * FlotillaException.DeadlineExceeded} after {@code timeout}; it may still be made then.
+     * <p>Fails with {@link FlotillaException.SnapshotFailed} if the state machine aborts the snapshot or the storage
+     * fails, for example because it is full. Fails with {@link FlotillaException.DeadlineExceeded} after
+     * {@code timeout}; the snapshot may still finish later.
      */
     public CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {
         return requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)), timeout);
@@ -394,22 +434,34 @@ public final class NodeHost implements AutoCloseable {
         return SnapshotExport.export(engine, requests, groupId, file);
     }
 
-    /** Who leads, as this host's replica knows it. */
+    /**
+     * Returns the leader known to the local replica.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
     public LeaderInfo leader(long groupId) {
         return handle(groupId).leader();
     }
 
-    /** Completes when this host's replica takes part and knows a leader that has committed in its term (reads and writes can be served). */
+    /**
+     * Completes when the local replica can serve reads and writes: it is active and knows a leader that has committed
+     * an entry in its term.
+     */
     public CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
         return requests.submit(new ReadyRequest(groupId, Request.timeoutNs(timeout)), timeout);
     }
 
-    /** One replica in figures. */
+    /**
+     * Returns the state of the local replica. A removed replica reports the role "removed" until it is stopped or
+     * rejoins, or the host restarts.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
     public GroupInfo info(long groupId) {
         return handle(groupId).info();
     }
 
-    /** The host and all its replicas in figures. */
+    /** Returns the state and metrics of the host and all its replicas. */
     public HostInfo info() {
         List<GroupInfo> groups = new ArrayList<>();
         replicas.all().forEach(handle -> groups.add(handle.info()));
@@ -425,28 +477,30 @@ public final class NodeHost implements AutoCloseable {
                 engine.underWay());
     }
 
-    /** Why something is not moving, in words for an operator; a line per thing that is wrong, or one line that all is well. */
+    /** Returns a status text for operators: one line per problem, or a single line starting with "ok". */
     public String status() {
         return status.words();
     }
 
-    /** Whether this host can do its work, and what is wrong if it cannot. */
+    /** Returns the liveness, readiness and current problems of this host. */
     public HostHealth health() {
         return status.health();
     }
 
-    /** What an operator has to do in time though everything works, in words, such as to renew a certificate; empty if nothing. Does not block. */
+    /**
+     * Returns warnings about future problems, such as an expiring certificate; empty if there are none. Does not block.
+     */
     public List<String> warnings() {
         return transport.warnings();
     }
 
     /**
-     * Says where hosts are, hostId to {@code host:port}, in place of what was configured or said so before. Hosts tell one another their addresses, and so do
-     * changes of members, so that this is needed only for a host that can neither be called nor call. An address that is new here counts before all that was learned
-     * of its host, until the host says another one. What changed is logged.
+     * Replaces the configured peer addresses (host id to {@code host:port}). Hosts also learn addresses from handshakes
+     * and membership changes, so this is needed only if neither host can connect to the other. A new address overrides
+     * all learned addresses of that host until the host advertises a different one. Changes are logged.
      *
-     * @throws FlotillaException.InvalidRequest if an address does not parse, two hosts have the same, or the transport may
-     *     not use one; the former addresses stay
+     * @throws FlotillaException.InvalidRequest if an address is malformed, shared by two hosts or rejected by the
+     *     transport; the previous addresses stay in effect
      */
     public void setAddresses(Map<String, String> hostIdToAddress) {
         requireOpen();
@@ -458,7 +512,10 @@ public final class NodeHost implements AutoCloseable {
         }
     }
 
-    /** Where each host is reached, by hostId: of several addresses the one that is tried first. Has this host itself if it tells others its address. */
+    /**
+     * Returns the address that is tried first for each host, by host id. Includes this host if it advertises an
+     * address.
+     */
     public SortedMap<String, String> addresses() {
         requireOpen();
         return engine.addresses().addresses();
@@ -469,13 +526,16 @@ public final class NodeHost implements AutoCloseable {
         return transport.localAddress();
     }
 
-    /** Waits until this host is closed, by {@link #close} on another thread: for a program that does nothing else. */
+    /** Blocks until another thread has closed this host with {@link #close}. */
     public void awaitClosed() throws InterruptedException {
         EngineThreads.requireOutside("awaitClosed");
         closed.await();
     }
 
-    /** Hands leaderships over as well as it can, stops replicas, workers and transport, closes the log store. Blocks for half a minute at most, and for less when nothing hangs. Idempotent. */
+    /**
+     * Transfers leadership away on a best-effort basis, stops the replicas, workers and transport, and closes the log
+     * store. Blocks. Each shutdown step that hangs is abandoned after 5 s. Idempotent.
+     */
     @Override
     public void close() {
         EngineThreads.requireOutside("NodeHost.close");
@@ -509,7 +569,7 @@ public final class NodeHost implements AutoCloseable {
         try {
             directory.release();
         } catch (IOException e) {
-            throw new java.io.UncheckedIOException("the lock of the data directory cannot be given back", e);
+            throw new java.io.UncheckedIOException("cannot release the data directory lock", e);
         }
     }
 

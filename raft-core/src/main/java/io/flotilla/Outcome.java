@@ -1,10 +1,10 @@
 package io.flotilla;
 
-/** What a failed request may have done. */
+/** Whether a failed request may have taken effect. */
 public enum Outcome {
-    /** The command was not and will not be applied: safe to send again. */
+    /** The command was not and will not be applied. It is safe to retry. */
     NOT_APPLIED,
-    /** Nobody here can know: it may have been applied, or may still be. */
+    /** The command may have been applied, or may still be applied later. */
     UNKNOWN,
     /** The command was applied, but its result is not available. */
     APPLIED

@@ -4,12 +4,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command was committed and applied.
+ * The result of a committed and applied command.
  *
- * @param index its log index
- * @param term its term
- * @param value the number that the state machine answered
- * @param data the bytes that the state machine answered, or null
+ * @param index the command's log index
+ * @param term the command's term
+ * @param value the number returned by the state machine
+ * @param data the bytes returned by the state machine, or null
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is defined below
 public record ProposalResult(long index, long term, long value, byte @Nullable [] data) {

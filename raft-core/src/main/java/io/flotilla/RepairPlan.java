@@ -4,16 +4,18 @@ import io.flotilla.model.Membership;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link StoppedHost#repair} would make of a group that has lost a majority of its voters: this host's replica goes on as its only member.
+ * A preview of {@link StoppedHost#repair}, which makes the local replica the only member of a group that has lost its
+ * quorum.
  *
- * @param groupId the group
- * @param replicaId this host's replica
- * @param lastIndex last entry of its log; 0 for an empty one
- * @param lastTerm term of that entry
- * @param commitIndex last entry that it knew to be committed. Those behind it may have been acknowledged or not; all of them are kept
- * @param before who belongs to the group, as far as this replica knows
- * @param after who will
- * @param obstacle why the group cannot be repaired here, in words; null if it can
+ * @param groupId the group id
+ * @param replicaId the local replica's id
+ * @param lastIndex the index of its last log entry; 0 if the log is empty
+ * @param lastTerm the term of that entry
+ * @param commitIndex the highest index it knew to be committed. Later entries may or may not have been acknowledged;
+ *     all are kept
+ * @param before the membership known to this replica
+ * @param after the membership after the repair
+ * @param obstacle the reason why the group cannot be repaired on this host; null if it can
  */
 public record RepairPlan(
         long groupId,
@@ -25,21 +27,22 @@ public record RepairPlan(
         Membership after,
         @Nullable String obstacle) {
     /**
-     * True if this log is newer than one that ends with entry {@code index} of {@code term}. Of several hosts that are left, the one with the newest log has everything that
-     * any of them has acknowledged: repair the group there, and only there.
+     * Returns whether this log is more up to date than one that ends at {@code index} in {@code term}. The surviving
+     * host with the most up-to-date log has every write that any survivor acknowledged. Repair the group on that host
+     * only.
      */
     public boolean isNewerThan(long term, long index) {
         return lastTerm != term ? lastTerm > term : lastIndex > index;
     }
 
-    /** One line for an operator. */
+    /** Returns a one-line summary for operators. */
     @Override
     public String toString() {
         String log = "group " + groupId + ": last entry has term " + lastTerm + " and index " + lastIndex
-                + "; members now " + before.all().values();
+                + "; current members " + before.all().values();
         return obstacle != null
                 ? log + "; cannot be repaired: " + obstacle
-                : log + ", then " + after.all().values() + "; given up: what only the others have behind index "
-                        + lastIndex;
+                : log + ", after repair " + after.all().values()
+                        + "; the repair loses entries that only other members have, after index " + lastIndex;
     }
 }

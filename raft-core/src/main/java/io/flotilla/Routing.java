@@ -1,16 +1,17 @@
 package io.flotilla;
 
-/** What to do with a proposal on a host whose replica does not lead, or that has none. */
+/** How a host handles a proposal when it does not run the group's leader. */
 public enum Routing {
     /**
-     * Send the request to the leader's host, and wait for a leader while there is none. What may have been applied is never sent again.
+     * Forward to the leader's host, waiting for a leader if there is none. A proposal that may have been applied is
+     * never resent.
      */
     FORWARD,
-    /** As {@link #FORWARD}, but fail at once with {@link FlotillaException.NoLeader} if nobody leads. */
+    /** As {@link #FORWARD}, but fail immediately with {@link FlotillaException.NoLeader} if no leader is known. */
     FORWARD_OR_FAIL,
     /**
-     * Fail with {@link FlotillaException.NotLeader}, with {@link FlotillaException.NoLeader} if nobody leads, or without a replica with {@link
-     * FlotillaException.UnknownGroup}.
+     * Do not forward. Fail with {@link FlotillaException.NotLeader}, with {@link FlotillaException.NoLeader} if no
+     * leader is known, or with {@link FlotillaException.UnknownGroup} if there is no local replica.
      */
     LOCAL_ONLY
 }

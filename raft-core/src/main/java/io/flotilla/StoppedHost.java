@@ -53,10 +53,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory of a host that does not run, for what can only be done then: to {@linkplain #repair repair} groups that have lost a majority, to {@linkplain
- * #importSnapshot begin} them with exported snapshots, to {@linkplain #discard discard} replicas. Nobody else can use the directory before {@link #close}.
+ * Offline maintenance of a host's data directory: {@linkplain #repair repairs} groups that have lost their quorum,
+ * {@linkplain #importSnapshot bootstraps} groups from exported snapshots, and {@linkplain #discard discards} replicas.
+ * The directory stays locked until {@link #close}.
  *
- * <p>Every method blocks for the disk. What one does is durable when it returns, and when it throws nothing has changed. Not thread safe.
+ * <p>Every method blocks on disk I/O. A change is durable when the method returns; if it throws, nothing has changed.
+ * Not thread safe.
  */
 public final class StoppedHost implements AutoCloseable {
     /** Ids that lost members may have given out are passed over. */
@@ -94,10 +96,11 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Opens the directory, with the settings that the host itself is opened with; the network is not used. A host that never ran may be opened to import
-     * snapshots.
+     * Opens the data directory, given the host's usual configuration. Does not use the network. A host that has never
+     * run can be opened to import snapshots.
      *
-     * @throws FlotillaException.BadDirectory if the host runs, or the directory is damaged, newer, or another host's
+     * @throws FlotillaException.BadDirectory if the host is running, or the directory is corrupt, has a newer format or
+     *     belongs to another host
      */
     public static StoppedHost open(NodeHostConfig config) {
         JvmFlags.require();
@@ -119,7 +122,7 @@ public final class StoppedHost implements AutoCloseable {
 
     // ---- repair -----------------------------------------------------------------------------------------------------
 
-    /** What a repair would make of every group that has a replica here, by group. Changes nothing. */
+    /** Returns a repair plan for every local replica, ordered by group id. Changes nothing. */
     public List<RepairPlan> plans() {
         requireOpen();
         List<RepairPlan> plans = new ArrayList<>();
@@ -132,7 +135,11 @@ public final class StoppedHost implements AutoCloseable {
         return plans;
     }
 
-    /** What a repair would make of one group. Changes nothing. @throws FlotillaException.UnknownGroup if it has no replica here */
+    /**
+     * Returns the repair plan for one group. Changes nothing.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
     public RepairPlan plan(long groupId) {
         return plan(groupRecord(groupId));
     }
@@ -167,15 +174,15 @@ public final class StoppedHost implements AutoCloseable {
     private @Nullable String obstacle(RecoveredLog log, Membership before) {
         String quarantine = RecordKeys.quarantineKey(log.key().groupId());
         if (records.containsKey(quarantine)) {
-            return "its replica here is quarantined: "
+            return "the local replica is quarantined: "
                     + record(quarantine, QuarantineRecord.class).reason();
         }
         if (log.terms().lastIndex() == 0) {
-            return "its log here is empty";
+            return "the local log is empty";
         }
         boolean isAlone = before.members().size() == 1
                 && before.members().containsKey(log.key().replicaId());
-        return isAlone ? "this host is its only member already" : null;
+        return isAlone ? "this host is already its only member" : null;
     }
 
     private List<MembershipEntry> memberships(GroupRecord group, RecoveredLog log) {
@@ -194,22 +201,24 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Makes this host's replica the only member of a group that has lost a majority of its voters for good. It goes on with everything in its log when the host is
-     * started again, and takes in others by {@link NodeHost#addMember}. What only lost members have acknowledged is lost.
+     * Makes the local replica the only member of a group that has permanently lost a majority of its voters. After the
+     * host restarts, the group continues with the whole local log; add members with {@link NodeHost#addMember}. Writes
+     * that only the lost members acknowledged are lost.
      *
-     * <p>Never repair a group on two hosts, nor one whose other members still run: each part would go on by itself. Members that come back and meet this host are
-     * quarantined with their logs; {@link #discard} them there, and they can join anew.
+     * <p>Never repair a group on two hosts, or while its other members are running: that causes a split brain. Former
+     * members that reconnect to this host are quarantined and keep their logs. They can rejoin after {@link #discard}
+     * on their hosts.
      *
-     * @param plan of this host as it is now: to have seen it is to have been warned
-     * @throws FlotillaException.InvalidRequest if the plan is another, or has an obstacle
+     * @param plan this host's current plan; passing it confirms that the caller accepts the data loss
+     * @throws FlotillaException.InvalidRequest if the plan is not the current one, or has an obstacle
      */
     public void repair(RepairPlan plan) {
         GroupRecord group = groupRecord(plan.groupId());
         RepairPlan now = plan(group);
         RecoveredLog log = logs.get(new ReplicaKey(group.groupId(), group.replicaId()));
         if (!plan.equals(now) || plan.obstacle() != null || log == null) {
-            throw new FlotillaException.InvalidRequest(
-                    "nothing was repaired: this host says \"" + now + "\", the plan was \"" + plan + "\"");
+            throw new FlotillaException.InvalidRequest("nothing was repaired: the current plan is \"" + now
+                    + "\", but the given plan is \"" + plan + "\"");
         }
         long index = plan.lastIndex() + 1;
         long term = Repair.nextTerm(Math.max(log.hardState().term(), plan.lastTerm()), plan.replicaId());
@@ -234,10 +243,10 @@ public final class StoppedHost implements AutoCloseable {
     // ---- discard ----------------------------------------------------------------------------------------------------
 
     /**
-     * Deletes this host's replica of a group, its log and its snapshots, for good: to be a member again the host joins as a new one ({@link GroupConfig#joining}).
-     * What a state machine keeps on disk is its own and has to be deleted too.
+     * Permanently deletes the local replica with its log and snapshots. The host can rejoin as a new member
+     * ({@link GroupConfig#joining}). The caller must also delete any data that the state machine keeps on disk.
      *
-     * @throws FlotillaException.UnknownGroup if there is none
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
      */
     public void discard(long groupId) {
         GroupRecord group = groupRecord(groupId);
@@ -255,22 +264,26 @@ public final class StoppedHost implements AutoCloseable {
     // ---- import -----------------------------------------------------------------------------------------------------
 
     /**
-     * Begins a new group with the state in a file that {@link NodeHost#exportSnapshot} wrote. Do the same, with the same file and the same founders, on the host of
-     * every founder; then start the replicas with {@code founding}, as those of any new group. Logs and members of the old group count for nothing in the new one.
+     * Bootstraps a new group from a file written by {@link NodeHost#exportSnapshot}. Call this on every initial
+     * member's host with the same file and members, then start the replicas with {@code founding}, as for any new
+     * group. The old group's logs and membership do not carry over.
      *
-     * @param founding this host's replica and all founders
-     * @return what the group begins with
-     * @throws FlotillaException.BadSnapshot if the file is damaged, cut off, of another group or of a newer release, or no snapshot at all
-     * @throws FlotillaException.InvalidRequest if the group has a replica here, had one with that id or a later one, or {@code founding} names no replica of this host
-     * @throws FlotillaException.SnapshotFailed if the file cannot be copied into the host's directory
+     * @param founding the local replica and all initial members
+     * @return the snapshot that the group starts from
+     * @throws FlotillaException.BadSnapshot if the file is corrupt, truncated, not a snapshot, or from another group or
+     *     a newer release
+     * @throws FlotillaException.InvalidRequest if this host has a replica of the group, had one with the same or a
+     *     higher id, or has no replica in {@code founding}
+     * @throws FlotillaException.SnapshotFailed if the file cannot be copied into the data directory
      */
     public SnapshotInfo importSnapshot(GroupConfig founding, Path file) {
         requireOpen();
         long groupId = founding.groupId();
         Map<Long, String> founders = founding.founders();
         if (founders == null || !config.hostId().equals(founders.get(founding.replicaId()))) {
-            throw new FlotillaException.InvalidRequest("group " + groupId + " needs its founders, and replica "
-                    + founding.replicaId() + " on host \"" + config.hostId() + "\", not " + founders);
+            throw new FlotillaException.InvalidRequest(
+                    "group " + groupId + " needs initial members that include replica " + founding.replicaId()
+                            + " on host \"" + config.hostId() + "\", not " + founders);
         }
         ReplicaStarter.requireValidHosts(founding);
         requireNone(groupId, founding.replicaId());
@@ -294,14 +307,15 @@ public final class StoppedHost implements AutoCloseable {
 
     private void requireNone(long groupId, long replicaId) {
         if (records.containsKey(RecordKeys.groupKey(groupId))) {
-            throw new FlotillaException.InvalidRequest("group " + groupId + " has a replica on this host already, "
-                    + groupRecord(groupId).replicaId() + "; discard it first if its data are not needed");
+            throw new FlotillaException.InvalidRequest(
+                    "group " + groupId + " already has a replica on this host, with id "
+                            + groupRecord(groupId).replicaId() + "; discard it first if its data is not needed");
         }
         String removed = RecordKeys.removedKey(groupId);
         if (records.containsKey(removed) && record(removed, RemovedRecord.class).replicaId() >= replicaId) {
             throw new FlotillaException.InvalidRequest("group " + groupId + " had replica "
                     + record(removed, RemovedRecord.class).replicaId()
-                    + " on this host, which never comes back; give the founders higher ids");
+                    + " on this host, and replica ids cannot be reused; give the initial members higher ids");
         }
     }
 
@@ -376,7 +390,7 @@ public final class StoppedHost implements AutoCloseable {
         }
     }
 
-    /** Gives the directory back: the host can be started. Idempotent. */
+    /** Unlocks the directory so that the host can be started. Idempotent. */
     @Override
     public void close() {
         if (!closed) {
@@ -391,12 +405,12 @@ public final class StoppedHost implements AutoCloseable {
                 store.close();
             }
         } catch (LogDbException e) {
-            LOG.warn("closing the log store: {}", e.getMessage()); // what was saved is durable
+            LOG.warn("cannot close the log store: {}", e.getMessage()); // what was saved is durable
         }
         try {
             directory.release();
         } catch (IOException e) {
-            throw new UncheckedIOException("the lock of the data directory cannot be given back", e);
+            throw new UncheckedIOException("cannot release the data directory lock", e);
         }
     }
 }

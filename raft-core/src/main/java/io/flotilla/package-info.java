@@ -1,6 +1,7 @@
 /**
- * Flotilla's front door. {@link io.flotilla.NodeHost} holds the replicas of one process; everything else here is what it
- * takes and answers. Next on a newcomer's path: {@code io.flotilla.engine.StepWorker}, page one of the engine.
+ * Flotilla's public API. {@link io.flotilla.NodeHost} runs the replicas of one process, and
+ * {@link io.flotilla.StoppedHost} does offline maintenance. The other types are their arguments, results and errors. To
+ * read the implementation, start at {@code io.flotilla.engine.StepWorker}.
  */
 @NullMarked
 package io.flotilla;

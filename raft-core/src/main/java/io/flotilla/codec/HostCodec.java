@@ -148,7 +148,7 @@ public final class HostCodec {
             frame.appendLong(at.groupUid());
             frame.appendString(at.leaderHost(), Limits.MAX_NAME_BYTES);
         } else {
-            throw new AssertionError("a message without a layout: " + message.getClass());
+            throw new AssertionError("no encoding for message type " + message.getClass());
         }
         RecordWalker.putHeader(frame.own(), start, length(message), kind);
     }

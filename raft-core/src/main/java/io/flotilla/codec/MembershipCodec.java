@@ -84,7 +84,7 @@ public final class MembershipCodec {
             };
             reader.requireEnd();
             if (membership.isPlain() != (version == VERSION)) {
-                throw new BadFrameException("version " + version + " is not the one for what it says");
+                throw new BadFrameException("version " + version + " does not match the encoded content");
             }
             return membership;
         } catch (BadFrameException | IllegalArgumentException e) {
@@ -206,7 +206,7 @@ public final class MembershipCodec {
     private static long readId(PayloadReader reader, long last) throws BadFrameException {
         long id = reader.readLong();
         if (id <= last) {
-            throw new BadFrameException("replica ids ascend from 1, found " + id + " behind " + last);
+            throw new BadFrameException("replica ids must ascend from 1, found " + id + " after " + last);
         }
         return id;
     }

@@ -73,7 +73,7 @@ public final class MessageDecoder {
         int total = records.bodyLength();
         if (total == 0 || total % size != 0) {
             throw new BadFrameException(
-                    "messages of kind " + kind + " have " + size + " bytes each, found " + total + " in all");
+                    "messages of kind " + kind + " have " + size + " bytes each, found " + total + " in total");
         }
         int end = records.bodyOffset() + total;
         for (int at = records.bodyOffset(); at < end; at += size) {
@@ -119,14 +119,15 @@ public final class MessageDecoder {
                         index(b, third),
                         b.getLong(at + MessageLayout.FOURTH, LE));
             case INVITE -> new Invite(group, uid, from, to, term, b.getLong(first, LE));
-            case REPLICATE -> throw new BadFrameException("a Replicate does not come in runs");
+            case REPLICATE -> throw new BadFrameException("Replicate (AppendEntries) messages cannot share a record");
         };
     }
 
     private static Replicate replicate(DirectBuffer b, int at, int length) throws BadFrameException {
         int head = MessageKind.REPLICATE.length();
         if (length < head) {
-            throw new BadFrameException("a Replicate has at least " + head + " bytes, found " + length);
+            throw new BadFrameException(
+                    "a Replicate (AppendEntries) message must have at least " + head + " bytes, found " + length);
         }
         long uid = b.getLong(at + MessageLayout.GROUP_UID, LE);
         long term = index(b, at + MessageLayout.TERM);
@@ -202,7 +203,7 @@ public final class MessageDecoder {
     private static long id(DirectBuffer b, int at) throws BadFrameException {
         long id = b.getLong(at, LE);
         if (id < 1) {
-            throw new BadFrameException("a replicaId is at least 1, found " + id);
+            throw new BadFrameException("a replicaId must be at least 1, found " + id);
         }
         return id;
     }
@@ -210,7 +211,8 @@ public final class MessageDecoder {
     private static long index(DirectBuffer b, int at) throws BadFrameException {
         long value = b.getLong(at, LE);
         if (value < 0 || value > MAX_INDEX) {
-            throw new BadFrameException("a term or index is within 0..2^62, found " + Long.toUnsignedString(value));
+            throw new BadFrameException(
+                    "a term or index must be within 0..2^62, found " + Long.toUnsignedString(value));
         }
         return value;
     }
@@ -218,7 +220,7 @@ public final class MessageDecoder {
     private static boolean truth(DirectBuffer b, int at) throws BadFrameException {
         byte value = b.getByte(at);
         if (value != 0 && value != 1) {
-            throw new BadFrameException("a truth value is 0 or 1, found " + value);
+            throw new BadFrameException("a boolean must be 0 or 1, found " + value);
         }
         return value == 1;
     }

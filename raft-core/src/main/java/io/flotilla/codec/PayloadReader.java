@@ -56,7 +56,7 @@ final class PayloadReader {
     boolean readBoolean() throws BadFrameException {
         int value = readByte();
         if (value > 1) {
-            throw new BadFrameException("a truth value is 0 or 1, found " + value);
+            throw new BadFrameException("a boolean must be 0 or 1, found " + value);
         }
         return value == 1;
     }
@@ -104,14 +104,14 @@ final class PayloadReader {
 
     void requireEnd() throws BadFrameException {
         if (position != end) {
-            throw new BadFrameException(remaining() + " bytes too many");
+            throw new BadFrameException(remaining() + " unexpected trailing bytes");
         }
     }
 
     /** Steps over {@code length} bytes and answers where they begin. */
     int advance(int length) throws BadFrameException {
         if (length > end - position) {
-            throw new BadFrameException("cut off: " + length + " bytes expected, " + (end - position) + " are there");
+            throw new BadFrameException("truncated: " + length + " bytes expected, " + (end - position) + " available");
         }
         int start = position;
         position += length;

@@ -167,7 +167,7 @@ public final class RecordCodec {
             putSettings(body, settings.config());
             return SETTINGS;
         }
-        throw new AssertionError("a record without a layout: " + value.getClass());
+        throw new AssertionError("no encoding for record type " + value.getClass());
     }
 
     private static void putSettings(FrameBuffer body, GroupConfig config) {
@@ -227,7 +227,7 @@ public final class RecordCodec {
             before = index;
         }
         if (entries.isEmpty()) {
-            throw new BadFrameException("a group has at least one membership");
+            throw new BadFrameException("a group must have at least one membership");
         }
         return new MembershipsRecord(groupId, groupUid, List.copyOf(entries));
     }

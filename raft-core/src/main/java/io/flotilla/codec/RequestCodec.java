@@ -114,7 +114,7 @@ public final class RequestCodec {
         long groupUid = body.readLong();
         int timeoutMs = body.readInt();
         if (timeoutMs < 0) {
-            throw new BadFrameException("a timeout is not negative, found " + timeoutMs);
+            throw new BadFrameException("a timeout must not be negative, found " + timeoutMs);
         }
         if (kind == PROPOSE) {
             return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()));
@@ -161,7 +161,7 @@ public final class RequestCodec {
                 body.readLong());
         body.requireEnd();
         if (held.source() < 1 || held.index() < 1 || held.term() < 1 || held.length() < 1) {
-            throw new BadFrameException("no snapshot can be as this one is said to be: " + held);
+            throw new BadFrameException("invalid snapshot description: " + held);
         }
         return held;
     }
@@ -173,7 +173,7 @@ public final class RequestCodec {
             String host = body.readName(Limits.MAX_NAME_BYTES);
             int role = body.readByte();
             if (role < 1 || role > 2) {
-                throw new BadFrameException("a member is to be a voter (1) or a learner (2), found " + role);
+                throw new BadFrameException("a member's role must be voter (1) or learner (2), found " + role);
             }
             String address = body.readString(Limits.MAX_NAME_BYTES);
             target.put(host, new MemberSpec(role == 1 ? MemberRole.VOTER : MemberRole.LEARNER, address));
@@ -347,7 +347,7 @@ public final class RequestCodec {
             case 0 -> Outcome.NOT_APPLIED;
             case 1 -> Outcome.UNKNOWN;
             case 2 -> Outcome.APPLIED;
-            default -> throw new BadFrameException("an outcome is within 0..2, found " + code);
+            default -> throw new BadFrameException("an outcome must be within 0..2, found " + code);
         };
     }
 

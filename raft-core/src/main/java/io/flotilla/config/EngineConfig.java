@@ -3,20 +3,25 @@ package io.flotilla.config;
 import io.flotilla.FlotillaException;
 
 /**
- * How a host's engine is laid out over threads, and its limits.
+ * The threads and limits of a host's engine.
  *
- * @param stepWorkers threads that run the protocol, at least 1; may change between restarts
- * @param applyWorkers threads that run user state machines, at least 1
- * @param readWorkers threads that run lookups of concurrent and on-disk machines, at least 1; those of machines in memory run where updates run
- * @param hostOnEventLoop run step workers on the transport's event loop where it offers one, which saves a hop per message
- * @param applyWithStep run updates and lookups of state machines on the step worker's thread. For machines that never block there: one that does
- *     delays every group of the host, elections included. What an on-disk machine says may block, and its {@code sync}, still runs on an apply worker.
- * @param heartbeatIntervalMs between the host's common heartbeats
- * @param maxInflightBytes per member: Replicate bytes sent and not acknowledged
- * @param maxInflightMessages per member: Replicate messages sent and not acknowledged
- * @param cachedBytesPerGroup of applied entries kept in memory per group for followers that are slightly behind
- * @param stuckAfterMs user code that does not return for so long is reported as STUCK, and its thread is replaced, a bounded number of times
- * @param maxBytesInMemory of proposals of all groups that are not applied yet; more are answered BUSY
+ * @param stepWorkers threads that run the Raft protocol, 1 to 64; may change between restarts
+ * @param applyWorkers threads that run state machines, 1 to 256
+ * @param readWorkers threads that run lookups of concurrent and on-disk state machines, 1 to 256; other in-memory state
+ *     machines run lookups on the same threads as updates
+ * @param hostOnEventLoop whether step workers run on the transport's event loop, if it has one; saves a thread handoff
+ *     per message
+ * @param applyWithStep whether updates and lookups run on the step worker's thread. Use this only for state machines
+ *     that never block: one that does delays every group on the host, including elections. An on-disk state machine's
+ *     {@code sync}, and calls that it declares as blocking, still run on an apply worker
+ * @param heartbeatIntervalMs the interval of the host's coalesced heartbeats in milliseconds, at least 1
+ * @param maxInflightBytes the limit on unacknowledged AppendEntries (Replicate) bytes per member, at least 1 MiB
+ * @param maxInflightMessages the limit on unacknowledged AppendEntries messages per member, at least 1
+ * @param cachedBytesPerGroup bytes of applied entries cached per group for slightly lagging followers, at least 0
+ * @param stuckAfterMs milliseconds, at least 1, after which a call into user code is reported as STUCK and its thread
+ *     is replaced, up to {@link Limits#MAX_REPLACED_THREADS}
+ * @param maxBytesInMemory the limit on bytes of unapplied proposals across all groups, at least 2 MiB; further
+ *     proposals fail with {@link FlotillaException.Busy}
  */
 public record EngineConfig(
         int stepWorkers,
@@ -30,7 +35,7 @@ public record EngineConfig(
         int cachedBytesPerGroup,
         int stuckAfterMs,
         long maxBytesInMemory) {
-    /** What suits a small machine. */
+    /** Defaults suitable for a small server. */
     public static final EngineConfig DEFAULT =
             new EngineConfig(1, 2, 2, true, false, 100, 8 << 20, 256, 1 << 20, 10_000, 256L << 20);
 
@@ -50,27 +55,27 @@ public record EngineConfig(
         require(cachedBytesPerGroup >= 0, "cachedBytesPerGroup must not be negative: " + cachedBytesPerGroup);
     }
 
-    /** The same with state machines on the step workers' threads. */
+    /** Returns a copy with the given {@code applyWithStep}. */
     public EngineConfig withApplyWithStep(boolean value) {
         return with(stepWorkers, applyWorkers, readWorkers, hostOnEventLoop, value, stuckAfterMs);
     }
 
-    /** The same with other numbers of threads. */
+    /** Returns a copy with the given numbers of step workers and apply workers. */
     public EngineConfig withWorkers(int step, int apply) {
         return with(step, apply, readWorkers, hostOnEventLoop, applyWithStep, stuckAfterMs);
     }
 
-    /** The same with another number of threads for lookups. */
+    /** Returns a copy with the given {@code readWorkers}. */
     public EngineConfig withReadWorkers(int read) {
         return with(stepWorkers, applyWorkers, read, hostOnEventLoop, applyWithStep, stuckAfterMs);
     }
 
-    /** The same with another choice of where step workers run. */
+    /** Returns a copy with the given {@code hostOnEventLoop}. */
     public EngineConfig withHostOnEventLoop(boolean value) {
         return with(stepWorkers, applyWorkers, readWorkers, value, applyWithStep, stuckAfterMs);
     }
 
-    /** The same with another time after which user code counts as hanging. */
+    /** Returns a copy with the given {@code stuckAfterMs}. */
     public EngineConfig withStuckAfterMs(int ms) {
         return with(stepWorkers, applyWorkers, readWorkers, hostOnEventLoop, applyWithStep, ms);
     }
@@ -90,7 +95,7 @@ public record EngineConfig(
                 maxBytesInMemory);
     }
 
-    /** The same with another limit of what proposals of all groups may hold. */
+    /** Returns a copy with the given {@code maxBytesInMemory}. */
     public EngineConfig withMaxBytesInMemory(long bytes) {
         return new EngineConfig(
                 stepWorkers,

@@ -7,19 +7,22 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of one group, as it is started.
+ * The configuration for starting one replica.
  *
- * @param groupId the group
- * @param replicaId this host's member of it, at least 1; {@link #JOINING} for one that the group takes in
- * @param founders every founding voter, replicaId to hostId, the same map on every founder; null on a restart (the record
- *     knows; when given again it must be equal)
- * @param electionTimeoutMs shortest time without a leader before an election; drawn anew in [1, 2) times this
- * @param maxUncommittedBytes of proposals that are not applied yet; more are answered BUSY
- * @param snapshotAfterEntries a state machine in memory is saved when it has applied so many entries since the last time, at least 1; see {@code
- *     snapshotAfterBytes}
- * @param snapshotAfterBytes a state machine in memory is saved when it has applied so many bytes of log since the last time, at least 1. Each replica saves
- *     somewhere between half of both numbers and all, so that many do not save at once, and none before the log has half the length of its last snapshot.
- *     With {@code Long.MAX_VALUE} for both it is saved on demand only, as machines on disk are in any case.
+ * @param groupId the group id
+ * @param replicaId the local replica's id, at least 1, or {@link #JOINING} to join an existing group
+ * @param founders the initial members (all voters), replica id to host id; must be the same on all of them. On a
+ *     restart it must be null or equal to the stored map
+ * @param electionTimeoutMs the minimum time without a leader before an election, in milliseconds; must exceed twice the
+ *     heartbeat interval. Each timeout is randomized to [1, 2) times this value
+ * @param maxUncommittedBytes the limit on bytes of unapplied proposals, at least 1 MiB; further proposals fail with
+ *     {@link FlotillaException.Busy}
+ * @param snapshotAfterEntries the number of applied entries, at least 1, after which an in-memory state machine takes
+ *     its next snapshot; see {@code snapshotAfterBytes}
+ * @param snapshotAfterBytes the number of applied log bytes, at least 1, after which an in-memory state machine takes
+ *     its next snapshot. To stagger snapshots, each replica uses between 50% and 100% of both thresholds. It also waits
+ *     until the log is half the size of its last snapshot. If both are {@code Long.MAX_VALUE}, snapshots are taken only
+ *     on demand, as they always are for on-disk state machines
  */
 public record GroupConfig(
         long groupId,
@@ -29,14 +32,16 @@ public record GroupConfig(
         long maxUncommittedBytes,
         long snapshotAfterEntries,
         long snapshotAfterBytes) {
-    /** In place of a replicaId: the group gives one when this host becomes its member. */
+    /** A placeholder replica id. The group assigns the real id when it adds this host. */
     public static final long JOINING = -1;
 
     public static final int DEFAULT_ELECTION_TIMEOUT_MS = 1000;
     public static final long DEFAULT_MAX_UNCOMMITTED_BYTES = 64L << 20;
-    /** What is applied again after a restart in about a second. */
+    /** The default entry threshold for snapshots: about one second of log replay after a restart. */
     public static final long DEFAULT_SNAPSHOT_AFTER_ENTRIES = 1_000_000;
-    /** Small beside any disk, and large beside what saving a small state costs. */
+    /**
+     * The default byte threshold for snapshots: little disk space, but enough to amortize a snapshot of a small state.
+     */
     public static final long DEFAULT_SNAPSHOT_AFTER_BYTES = 16L << 20;
 
     public GroupConfig {
@@ -60,8 +65,8 @@ public record GroupConfig(
             founders = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(founders));
             requireDistinct(groupId, founders);
             if (!founders.containsKey(replicaId)) {
-                throw new FlotillaException.InvalidRequest(
-                        "replica " + replicaId + " of group " + groupId + " is not among its founders " + founders);
+                throw new FlotillaException.InvalidRequest("replica " + replicaId + " of group " + groupId
+                        + " is not among its initial members " + founders);
             }
             if (founders.size() > Limits.MAX_MEMBERS) {
                 throw new FlotillaException.InvalidRequest(
@@ -70,7 +75,7 @@ public record GroupConfig(
         }
     }
 
-    /** A replica that is saved as often as by default. */
+    /** Creates a configuration with the default snapshot thresholds. */
     public GroupConfig(
             long groupId,
             long replicaId,
@@ -92,31 +97,32 @@ public record GroupConfig(
         founders.forEach((id, host) -> {
             if (id < 1) {
                 throw new FlotillaException.InvalidRequest(
-                        "group " + groupId + ": a founder's replicaId must be at least 1, not " + id);
+                        "group " + groupId + ": an initial member's replicaId must be at least 1, not " + id);
             }
             Long other = byHost.putIfAbsent(host, id);
             if (other != null) {
-                throw new FlotillaException.InvalidRequest("group " + groupId + ": founders " + other + " and " + id
-                        + " are both on host \"" + host + "\"; a host holds one replica of a group");
+                throw new FlotillaException.InvalidRequest("group " + groupId + ": initial members " + other + " and "
+                        + id + " are both on host \"" + host + "\"; a host can hold only one replica of a group");
             }
         });
     }
 
-    /** A founding member of a new group, or its restart, with default settings. */
+    /** Returns default settings for an initial member that bootstraps a group. Also valid for its restarts. */
     public static GroupConfig founding(long groupId, long replicaId, Map<Long, String> founders) {
         return new GroupConfig(
                 groupId, replicaId, founders, DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_MAX_UNCOMMITTED_BYTES);
     }
 
     /**
-     * A member that a group takes in, or has taken in, by a change of its membership ({@code NodeHost.reconfigure} on any member's host). It may be started
-     * before or after that, and again later: then the record says the rest.
+     * Returns default settings for a replica that joins an existing group through a membership change
+     * ({@code NodeHost.reconfigure} on any member's host). The replica can be started before or after the change. Also
+     * valid for its restarts, which use the stored replica id and membership.
      */
     public static GroupConfig joining(long groupId) {
         return new GroupConfig(groupId, JOINING, null, DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_MAX_UNCOMMITTED_BYTES);
     }
 
-    /** The same for the replica with that id. */
+    /** Returns a copy with the given {@code replicaId}. */
     public GroupConfig withReplicaId(long id) {
         return new GroupConfig(
                 groupId,
@@ -128,23 +134,23 @@ public record GroupConfig(
                 snapshotAfterBytes);
     }
 
-    /** A replica that has been started on this host before: the record says the rest. */
+    /** Returns default settings for a replica that has run on this host before. Its stored membership is used. */
     public static GroupConfig restart(long groupId, long replicaId) {
         return new GroupConfig(groupId, replicaId, null, DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_MAX_UNCOMMITTED_BYTES);
     }
 
-    /** The same with another election timeout. */
+    /** Returns a copy with the given {@code electionTimeoutMs}. */
     public GroupConfig withElectionTimeoutMs(int timeoutMs) {
         return new GroupConfig(
                 groupId, replicaId, founders, timeoutMs, maxUncommittedBytes, snapshotAfterEntries, snapshotAfterBytes);
     }
 
-    /** The same with a machine in memory that is saved after other amounts of log: {@code snapshotAfterEntries}, {@code snapshotAfterBytes}. */
+    /** Returns a copy with the given {@code snapshotAfterEntries} and {@code snapshotAfterBytes}. */
     public GroupConfig withSnapshotAfter(long entries, long bytes) {
         return new GroupConfig(groupId, replicaId, founders, electionTimeoutMs, maxUncommittedBytes, entries, bytes);
     }
 
-    /** The same for a host that has the founders on record: a running replica need not keep them a second time. */
+    /** Returns a copy without the initial members, which a running replica does not need once they are stored. */
     public GroupConfig withoutFounders() {
         return new GroupConfig(
                 groupId,
@@ -156,10 +162,10 @@ public record GroupConfig(
                 snapshotAfterBytes);
     }
 
-    /** The founding membership. Only when {@link #founders} is given. */
+    /** Returns the initial membership. Requires {@link #founders} to be non-null. */
     public Membership foundingMembership() {
         if (founders == null) {
-            throw new IllegalStateException("group " + groupId + " was configured without founders");
+            throw new IllegalStateException("group " + groupId + " was configured without initial members");
         }
         return Membership.ofVoters(new TreeMap<>(founders));
     }

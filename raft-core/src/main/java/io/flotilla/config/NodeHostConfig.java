@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Everything a {@link io.flotilla.NodeHost} needs. Built once by {@link #builder}; immutable. */
+/** The immutable configuration of a {@link io.flotilla.NodeHost}. Create it with {@link #builder}. */
 public final class NodeHostConfig {
     private final Builder values;
 
@@ -31,13 +31,13 @@ public final class NodeHostConfig {
     }
 
     /**
-     * Starts a configuration with what has no default.
+     * Returns a builder with the required settings.
      *
-     * @param deployment name of the deployment; recorded at the first start, then fixed
-     * @param hostId name of this host, unique in the deployment; recorded at the first start, then fixed
-     * @param directory where the host keeps its log and its snapshots; locked while the host runs
-     * @param logDb opens the log store, {@code LmdbLogDb.factory()} of raft-logdb
-     * @param transport makes the transport, {@code NettyTransport.factory(...)} of raft-transport
+     * @param deployment the deployment name; stored at the first start and cannot change
+     * @param hostId this host's id, unique in the deployment; stored at the first start and cannot change
+     * @param directory the data directory for the log and snapshots; locked while the host runs
+     * @param logDb opens the log store, such as {@code LmdbLogDb.factory()} from raft-logdb
+     * @param transport creates the transport, such as {@code NettyTransport.factory(...)} from raft-transport
      */
     public static Builder builder(
             String deployment, String hostId, Path directory, LogDbFactory logDb, TransportFactory transport) {
@@ -64,14 +64,14 @@ public final class NodeHostConfig {
         return values.transport;
     }
 
-    /** Where to listen, {@code host:port}. */
+    /** The listen address, as {@code host:port}. */
     public String listenAddress() {
         return values.listenAddress;
     }
 
     /**
-     * Where other hosts are told to reach this one, {@code host:port}; empty if they are told nothing. By default the {@link #listenAddress}, unless that stands
-     * for all interfaces; its port 0 stands for the one that was taken.
+     * The address advertised to peers, as {@code host:port}; empty if none. Defaults to {@link #listenAddress}, unless
+     * that is a wildcard address. A listen port of 0 is replaced by the bound port.
      */
     public String advertisedAddress() {
         String given = values.advertisedAddress;
@@ -82,8 +82,9 @@ public final class NodeHostConfig {
     }
 
     /**
-     * Where other hosts are at first, hostId to {@code host:port}. May be changed later by {@code NodeHost.setAddresses}. What a host says itself, and what memberships
-     * say, is tried before this; hosts that neither needs can be left out.
+     * The initial peer addresses, host id to {@code host:port}. {@code NodeHost.setAddresses} can change them later.
+     * Addresses advertised by a peer or recorded in a membership are tried first, and hosts known in those ways can be
+     * omitted.
      */
     public Map<String, String> addresses() {
         return values.addresses;
@@ -93,40 +94,40 @@ public final class NodeHostConfig {
         return values.engine;
     }
 
-    /** Time; null for the system's. */
+    /** The clock; null for the system clock. */
     public @Nullable Clock clock() {
         return values.clock;
     }
 
-    /** Randomness of elections and identities; null for a secure seed. */
+    /** The random source for elections and identities; null for a securely seeded one. */
     public @Nullable RandomSource random() {
         return values.random;
     }
 
-    /** Runs agents; null for a thread each. */
+    /** The runner of the engine's agents; null for one thread per agent. */
     public @Nullable AgentRunner agentRunner() {
         return values.agentRunner;
     }
 
-    /** Keeps the directory to one host; null for a lock file in it. */
+    /** The data directory lock; null for a lock file in the directory. */
     public @Nullable DirectoryGuard directoryGuard() {
         return values.directoryGuard;
     }
 
-    /** Where snapshots are kept; null for files in {@code snapshots} below the {@link #directory}. */
+    /** The snapshot storage; null for files in the {@code snapshots} subdirectory of {@link #directory}. */
     public @Nullable SnapshotStorage snapshotStorage() {
         return values.snapshotStorage;
     }
 
-    /** How many snapshots are sent and taken at once, and how fast. */
+    /** The concurrency and bandwidth limits of snapshot transfers. */
     public SnapshotLimits snapshotLimits() {
         return values.snapshotLimits;
     }
 
     /**
-     * An address book, hostId to {@code host:port}, that was checked: every address parses, and no two hosts have the same.
+     * Validates and returns a map of host id to {@code host:port}. Every address must be well formed and unique.
      *
-     * @throws FlotillaException.InvalidRequest naming everything that is wrong
+     * @throws FlotillaException.InvalidRequest if the map is invalid; the message lists every problem
      */
     public static SortedMap<String, String> addressBook(Map<String, String> hostIdToAddress) {
         SortedMap<String, String> book = copyOf(hostIdToAddress);
@@ -169,12 +170,12 @@ public final class NodeHostConfig {
         }
     }
 
-    /** Told what changes on the host; null for nobody. */
+    /** The listener for state changes of the host; null if none. */
     public @Nullable HostListener listener() {
         return values.listener;
     }
 
-    /** Where callers' futures are completed; null for the engine's own apply threads. */
+    /** The executor that completes callers' futures; null for the engine's apply threads. */
     public @Nullable Executor completionExecutor() {
         return values.completionExecutor;
     }
@@ -214,8 +215,9 @@ public final class NodeHostConfig {
         }
 
         /**
-         * Tells other hosts to reach this one at {@code address} and not where it listens: behind NAT, in a container, with several interfaces. Empty to tell them nothing:
-         * then they know it from their configuration and from memberships alone.
+         * Advertises {@code address} to peers instead of the listen address, for use behind NAT, in a container or with
+         * several interfaces. If it is empty, nothing is advertised, and peers rely on their configuration and on
+         * memberships.
          */
         public Builder advertisedAddress(String address) {
             advertisedAddress = Objects.requireNonNull(address, "address");
@@ -252,34 +254,41 @@ public final class NodeHostConfig {
             return this;
         }
 
-        /** Keeps snapshots in {@code storage}, which this host alone may use: it deletes what it does not know. */
+        /**
+         * Sets the snapshot storage. It must not be shared, because the host deletes files that it does not recognize.
+         */
         public Builder snapshotStorage(SnapshotStorage storage) {
             snapshotStorage = storage;
             return this;
         }
 
-        /** Bounds what snapshots cost that are sent between hosts; {@link SnapshotLimits#DEFAULT} unless this is called. */
+        /** Sets the limits of snapshot transfers. The default is {@link SnapshotLimits#DEFAULT}. */
         public Builder snapshotLimits(SnapshotLimits limits) {
             snapshotLimits = Objects.requireNonNull(limits, "limits");
             return this;
         }
 
         /**
-         * Completes callers' futures, and so runs what they chained without an executor, on {@code executor} instead of the engine's apply threads. It
-         * must not run what it is given on the thread that gives it. What it rejects is completed on the apply threads.
+         * Completes callers' futures on {@code executor} instead of the engine's apply threads. Callbacks chained
+         * without an executor run there too. The executor must not run tasks on the submitting thread. Tasks that it
+         * rejects run on the apply threads.
          */
         public Builder completionExecutor(Executor executor) {
             completionExecutor = executor;
             return this;
         }
 
-        /** Tells {@code told} what changes on the host: leaders, replicas, connections, the disk. Null tells nobody. */
+        /** Sets the listener for changes of leaders, replicas, connections and disk space; null for none. */
         public Builder listener(@Nullable HostListener told) {
             listener = told;
             return this;
         }
 
-        /** @throws FlotillaException.InvalidRequest naming everything that contradicts something */
+        /**
+         * Validates the settings and builds the configuration.
+         *
+         * @throws FlotillaException.InvalidRequest if settings are invalid or conflict; the message lists every problem
+         */
         public NodeHostConfig build() {
             List<String> problems = new ArrayList<>();
             requireAddress(problems, "listenAddress", listenAddress, 0);

@@ -1,6 +1,4 @@
-/**
- * Settings: immutable, built once, validated together with their relations.
- */
+/** Immutable host, engine and group settings, validated individually and against each other when they are built. */
 @NullMarked
 package io.flotilla.config;
 

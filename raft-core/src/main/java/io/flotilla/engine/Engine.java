@@ -58,10 +58,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The workers of one host and how they are joined: step workers, log writer, log reader, apply workers, transport. Thread
- * safe.
- */
+/** Creates and connects a host's step workers, log writer, log reader, apply workers and transport. Thread safe. */
 public final class Engine {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
 
@@ -221,7 +218,7 @@ public final class Engine {
     /** An agent died: nothing of this host may look alive. */
     private void onAgentFailure(EngineAgent agent, Throwable cause) {
         String words = "agent " + agent.roleName() + " died: " + cause;
-        LOG.error("{}: this host takes no part any more", words, cause);
+        LOG.error("{}; all replicas on this host are disabled", words, cause);
         failure = words;
         for (StepWorker worker : workers) {
             if (worker != agent) {
@@ -383,7 +380,7 @@ public final class Engine {
     void pin(String hostId, long incarnation) {
         synchronized (wiped) {
             if (wiped.remove(hostId) != null) {
-                LOG.info("host {} is let in again, with store {}", hostId, Long.toHexString(incarnation));
+                LOG.info("host {} is accepted again, with store incarnation {}", hostId, Long.toHexString(incarnation));
             }
         }
         if (!pins.begin(hostId, incarnation)) {
@@ -410,8 +407,8 @@ public final class Engine {
 
     void onWipedHost(String hostId, long pinned, long found) {
         synchronized (wiped) {
-            String words = "host " + hostId + " is refused: its store is " + Long.toHexString(found)
-                    + ", met before was " + Long.toHexString(pinned) + "; rebuild its replicas under new replica ids";
+            String words = "host " + hostId + " is refused: its store incarnation is " + Long.toHexString(found)
+                    + ", expected " + Long.toHexString(pinned) + "; rebuild its replicas under new replica ids";
             Refused before = wiped.get(hostId);
             long nowNs = clock.nanoTime();
             long sinceNs = before == null ? nowNs : before.sinceNs();
@@ -501,7 +498,7 @@ public final class Engine {
         }
         if (!awaitUninterruptibly(
                 CompletableFuture.allOf(drains.toArray(CompletableFuture[]::new)), DRAIN_TIMEOUT_MS)) {
-            LOG.info("some leaderships could not be handed over in time");
+            LOG.info("some leadership transfers did not finish before shutdown");
         }
         boolean ended = true;
         for (AgentRunner.Running run : stepRuns) {
@@ -517,14 +514,14 @@ public final class Engine {
             ended &= uninterruptibly(run::stop, STOP_TIMEOUT_MS);
         }
         if (!ended) {
-            LOG.error("a thread did not end in time; the log store stays open, and its directory locked, until the"
-                    + " process ends");
+            LOG.error("a thread did not stop in time; the log store stays open, and its directory locked, until"
+                    + " the process exits");
             return false;
         }
         try {
             store.close();
         } catch (LogDbException e) {
-            LOG.warn("closing the log store: {}", e.getMessage());
+            LOG.warn("cannot close the log store: {}", e.getMessage());
         }
         return true;
     }
@@ -552,7 +549,7 @@ public final class Engine {
         }
         ended &= applyPool.stop(STOP_TIMEOUT_MS, cause);
         if (!ended) {
-            LOG.error("threads are left behind in user code that does not return");
+            LOG.error("abandoning threads that are stuck in user code");
         }
     }
 

@@ -21,10 +21,10 @@ import io.flotilla.spi.Transport;
 import java.util.function.Consumer;
 
 /**
- * What the step workers of a host share.
+ * The state and services shared by a host's step workers.
  *
- * @param distantProposals limit of those whose groups have no replica here
- * @param hostNews tells other hosts now and then what concerns this whole host; called by one worker
+ * @param distantProposals limits proposals for groups with no local replica
+ * @param hostNews sends periodic host-level messages to peers; called by one worker
  */
 record EngineContext(
         EngineConfig config,

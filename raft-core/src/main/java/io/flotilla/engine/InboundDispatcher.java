@@ -23,8 +23,8 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands between the transport and the step workers: says who this host is, judges who others are, and turns frames
- * into batches for the inboxes. Called on the transport's threads; keeps no state of a group.
+ * Connects the transport to the step workers: creates this host's handshake, validates those of peers, and decodes
+ * frames into batches for the inboxes. Runs on the transport's threads and keeps no per-group state.
  */
 final class InboundDispatcher implements TransportListener {
     private final Engine engine;
@@ -88,10 +88,10 @@ final class InboundDispatcher implements TransportListener {
             engine.onWipedHost(hostId, pinned, remote.storeIncarnation());
             throw new HandshakeRefusedException(
                     Reason.STORE_INCARNATION,
-                    "host " + hostId + " comes with store " + Long.toHexString(remote.storeIncarnation())
-                            + ", but " + identity.hostId() + " has met it with store " + Long.toHexString(pinned)
-                            + ": its store was wiped or replaced, and what it promised is forgotten; its replicas must"
-                            + " join anew, under new replica ids");
+                    "host " + hostId + " has store incarnation " + Long.toHexString(remote.storeIncarnation())
+                            + ", but " + identity.hostId() + " has recorded " + Long.toHexString(pinned)
+                            + ": its store was wiped or replaced, so its votes and acknowledged entries are lost; its "
+                            + "replicas must rejoin under new replica ids");
         }
         engine.stores().judge(remote, expectedHostId != null);
         engine.pins().met(hostId, remote.storeIncarnation(), remote.features());
@@ -114,32 +114,34 @@ final class InboundDispatcher implements TransportListener {
         if (!remote.deployment().equals(identity.deployment())) {
             throw new HandshakeRefusedException(
                     Reason.DEPLOYMENT,
-                    "deployment is \"" + remote.deployment() + "\" there and \"" + identity.deployment() + "\" here");
+                    "deployment mismatch: the peer has \"" + remote.deployment() + "\", this host has \""
+                            + identity.deployment() + "\"");
         }
         if (expectedHostId != null && !remote.hostId().equals(expectedHostId)) {
             throw new HandshakeRefusedException(
-                    Reason.HOST, "host \"" + expectedHostId + "\" was called, \"" + remote.hostId() + "\" answered");
+                    Reason.HOST, "expected host \"" + expectedHostId + "\", but \"" + remote.hostId() + "\" answered");
         }
         if (!remote.targetHostId().equals(identity.hostId())) {
             throw new HandshakeRefusedException(
                     Reason.HOST,
-                    "host \"" + remote.targetHostId() + "\" is wanted, this is \"" + identity.hostId() + "\"");
+                    "the peer expects host \"" + remote.targetHostId() + "\", but this is \"" + identity.hostId()
+                            + "\"");
         }
         if (remote.hostId().equals(identity.hostId())) {
             throw new HandshakeRefusedException(
-                    Reason.HOST, "two hosts are called \"" + identity.hostId() + "\"; host ids must differ");
+                    Reason.HOST, "two hosts have the id \"" + identity.hostId() + "\"; host ids must differ");
         }
         if (certifiedHostId != null && !certifiedHostId.equals(remote.hostId())) {
             throw new HandshakeRefusedException(
                     Reason.CERTIFICATE,
-                    "the certificate is host \"" + certifiedHostId + "\"'s, the handshake says \"" + remote.hostId()
-                            + "\"");
+                    "the certificate belongs to host \"" + certifiedHostId + "\", but the handshake names \""
+                            + remote.hostId() + "\"");
         }
         if (remote.maxFrameBytes() < Limits.MAX_FRAME_BYTES) {
             throw new HandshakeRefusedException(
                     Reason.LIMITS,
-                    "frames of " + remote.maxFrameBytes() + " bytes are taken there, " + Limits.MAX_FRAME_BYTES
-                            + " are sent here");
+                    "the peer accepts frames of up to " + remote.maxFrameBytes() + " bytes, but this host sends up to "
+                            + Limits.MAX_FRAME_BYTES + " bytes");
         }
     }
 
@@ -156,7 +158,7 @@ final class InboundDispatcher implements TransportListener {
             case RESPONSE -> onResponses(fromHostId, buffer, offset, length);
             case HOST -> HostCodec.decode(buffer, offset, length, message -> onHostMessage(fromHostId, message));
             case HANDSHAKE, HANDSHAKE_REFUSED ->
-                throw new BadFrameException("a handshake in the middle of a connection");
+                throw new BadFrameException("unexpected handshake on an established connection");
             case ASLEEP -> framesUnknown.incrementAndGet();
         }
     }

@@ -29,19 +29,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a store that went back in time (a restored copy, a rolled back disk image) from one that went on: it has forgotten what its host promised since.
+ * Detects that this host's store was rolled back (a restored backup or disk image) and may have lost votes and
+ * acknowledged entries. Thread safe.
  *
  * <pre>
- *   this host                                      another one
- *     new opening durable
- *     ── handshake: where my store is ──────────▶
- *     ◀─ handshake: where I saw your store last ──
- *     not in my history? no part in anything
- *     ── StoreAt: where my store is ────────────▶   notes the opening durably; from then on, what this host says counts
- *     ── StoreAt, about once a second ──────────▶   notes the commits along with other writes
+ *   this host                                      peer
+ *     persists a new opening of its store
+ *     ── handshake: my store position ───────────▶
+ *     ◀─ handshake: your last position seen here ──
+ *     disables itself if that is not in its history
+ *     ── StoreAt: my store position ─────────────▶ persists the opening, then trusts this host's messages
+ *     ── StoreAt, about once a second ───────────▶ persists the commit count along with other writes
  * </pre>
- *
- * Thread safe.
  */
 final class RollbackDetector implements LogWriter.Companion {
     private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
@@ -241,17 +240,17 @@ final class RollbackDetector implements LogWriter.Companion {
     }
 
     private static String words(String host, String witness, StorePoint point) {
-        return "the data directory of host " + host + " went back in time, or a copy of it runs elsewhere: host "
+        return "the data directory of host " + host + " was rolled back, or a copy of it runs elsewhere: host "
                 + witness
                 + " has seen its store opened " + point.opening() + " times (id " + Long.toHexString(point.openingId())
                 + ") and at commit " + point.commits()
-                + ", which it does not know. What it promised since is forgotten, so it takes part with nobody: let it"
-                + " join anew with an empty directory, as after the loss of its disk";
+                + ", which is not in the store's history. Votes and acknowledged entries may be missing, so"
+                + " all replicas on this host are disabled. Rejoin with an empty data directory";
     }
 
     private String noSpace() {
         return "the disk of host " + hostId
-                + " is full and cannot note that it was started: it takes part once there is" + " space";
+                + " is full, so the host cannot record its start; it becomes active once there is free " + "space";
     }
 
     // ---- along with other commits, by the log writer ----------------------------------------------------------------

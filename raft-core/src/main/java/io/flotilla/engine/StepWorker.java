@@ -46,22 +46,25 @@ import io.flotilla.spi.EngineAgent;
 import java.util.List;
 
 /**
- * Page one: the life of a proposal. A step worker owns the protocol of its groups and runs one turn after another:
+ * The event loop that runs the Raft protocol for a set of groups. Each iteration has four steps:
  *
  * <pre>
- *   client ── propose ─▶ requests ┐
- *   transport ── frames ─▶ network ├─▶ 1 inputs: reports, network, orders, requests, then timers; step each group
- *   log writer, appliers ─▶ reports ┘  2 what is committed and durable goes to the state machines, callers complete,
- *                                        proposals gather into one block per group
- *                                      3 one frame per peer, sent now, before anything of it is durable (thesis §10.2.1)
- *                                      4 one write batch of all touched groups to the {@link io.flotilla.engine.log.LogWriter}
- *   LogWriter: one transaction, one fsync for all that waits ─▶ Report.Durable ─▶ the protocol releases the promises that
- *   waited for it (votes, append acks): they leave with the frames of that turn, and not before
+ *   1 Step the groups with their inputs: events from the log writer and apply workers, network frames,
+ *     control commands, client requests, then timers.
+ *   2 Pass committed, durable entries to the state machines, complete futures, and batch proposals into
+ *     one block per group.
+ *   3 Send one frame per peer, before its entries are durable locally (Raft thesis §10.2.1).
+ *   4 Submit one write batch for all changed groups to the log writer.
  * </pre>
  *
- * <p>Reports come first and timers last: after a pause, heartbeats that wait count before any deadline fires. Nothing here blocks.
- * What waits for the next turn is in the {@link Inbox}. What carries out a group's turn is {@link Replica#act}, and what that asks for goes through
- * {@link WorkerServices}; what the protocol decides is in {@code io.flotilla.raft.RaftNode}. How replicas come and go is in {@link Lifecycle}.
+ * <p>The {@link io.flotilla.engine.log.LogWriter} commits all pending batches with one transaction and one fsync, then
+ * posts {@code WorkerEvent.Durable}. Only then does the protocol release the votes and append acknowledgements that
+ * depend on the write. They are sent with that iteration's frames.
+ *
+ * <p>Events are handled first and timers last, so after a pause, queued heartbeats are processed before any timeout
+ * fires. The worker never blocks. Inputs queue in the {@link Inbox}. {@link Replica#act} carries out a group's work
+ * through {@link WorkerServices}, {@code io.flotilla.raft.RaftNode} implements the protocol, and {@link Lifecycle}
+ * starts and stops replicas.
  */
 public final class StepWorker implements EngineAgent, Timers.Tasks {
     private static final int FRAMES_PER_TURN = 256;

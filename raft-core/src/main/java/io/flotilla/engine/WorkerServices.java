@@ -43,7 +43,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the replicas of a step worker ask for goes from here to frames, write batches, the log reader and the threads of user code. Owned by the worker. */
+/**
+ * Routes the output of a step worker's replicas to frames, write batches, the log reader and user-code threads. Owned
+ * by the step worker.
+ */
 final class WorkerServices implements ReplicaServices {
     private static final Logger LOG = LoggerFactory.getLogger(WorkerServices.class);
 
@@ -191,7 +194,7 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause) {
         String thrown = String.valueOf(cause);
-        LOG.error("{} takes no part any more: {}", key, reason, thrown.equals(traced) ? null : cause);
+        LOG.error("{} is disabled: {}", key, reason, thrown.equals(traced) ? null : cause);
         traced = thrown;
         byte[] record = RecordCodec.encode(new StoredRecord.QuarantineRecord(key.groupId(), key.replicaId(), reason));
         writes.add(new WriteBatch.RecordWrite(RecordKeys.quarantineKey(key.groupId()), record));

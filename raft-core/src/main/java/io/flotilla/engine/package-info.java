@@ -1,5 +1,5 @@
 /**
- * The agents that everything runs on. Page one is {@link io.flotilla.engine.StepWorker}: the life of a proposal.
+ * The execution engine. Start reading at {@link io.flotilla.engine.StepWorker}, which describes the path of a proposal.
  */
 @NullMarked
 package io.flotilla.engine;

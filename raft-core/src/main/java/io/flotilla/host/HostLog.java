@@ -14,7 +14,10 @@ import org.agrona.collections.LongHashSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes what changes on a host into its log: once a second at most, and one line for all groups to which the same happened. By the monitor's thread alone. */
+/**
+ * Logs a host's state changes at most once a second, with one line for all groups that had the same change. Used only
+ * by the monitor thread.
+ */
 public final class HostLog implements HostListener {
     private static final Logger LOG = LoggerFactory.getLogger("io.flotilla.NodeHost");
     private static final long EVERY_NS = TimeUnit.SECONDS.toNanos(1);
@@ -75,13 +78,13 @@ public final class HostLog implements HostListener {
         }
         lastNs = nowNs;
         if (!won.isEmpty()) {
-            LOG.info("leads {} more, {} in all", named(won), led.size());
+            LOG.info("became leader of {} (now leading {})", named(won), led.size());
         }
         if (!lost.isEmpty()) {
-            LOG.info("leads {} no more, {} are left", named(lost), led.size());
+            LOG.info("no longer leader of {} (now leading {})", named(lost), led.size());
         }
         if (!removed.isEmpty()) {
-            LOG.warn("{} removed this host", named(removed));
+            LOG.warn("this host was removed from {}", named(removed));
         }
         won.clear();
         lost.clear();
@@ -113,12 +116,12 @@ public final class HostLog implements HostListener {
             }
         }
         if (!ready.isEmpty()) {
-            LOG.info("{} can be served again", named(ready));
+            LOG.info("service restored for {}", named(ready));
         }
         if (!waiting.isEmpty()) {
             ReplicaStatus first = groups.get(waiting.first());
             String why = first == null ? "" : first.words();
-            LOG.warn("{} cannot be served: {}", named(waiting), waiting.size() == 1 ? why : "the first is " + why);
+            LOG.warn("cannot serve {}; {}", named(waiting), waiting.size() == 1 ? why : "status of the first: " + why);
         }
     }
 

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at a host a few times a second and tells the log and a {@link HostListener} what is not as it was. Looking costs the engine nothing, and whoever is slow to
- * hear of changes finds fewer of them.
+ * Polls a host a few times a second and reports changes to the log and a {@link HostListener}. Polling does not delay
+ * the engine; a slow listener just sees fewer intermediate states.
  */
 public final class HostMonitor implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(HostMonitor.class);
@@ -143,7 +143,7 @@ public final class HostMonitor implements EngineAgent {
             try {
                 change.accept(listener);
             } catch (Throwable e) { // whatever the program's code throws: the next change is told all the same
-                LOG.error("the listener of this host failed", e);
+                LOG.error("the host listener threw an exception", e);
             }
         }
     }

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** What keeps a host from its work, in words. Thread safe. */
+/** Computes a host's health and status messages. Thread safe. */
 public final class HostStatus {
     /** A commit that takes longer is worth a word. */
     private static final long SLOW_COMMIT_MS = 2_000;
@@ -60,14 +60,14 @@ public final class HostStatus {
         }
         String failure = engine.failure();
         if (failure != null) {
-            lines.add("host takes no part: " + failure);
+            lines.add("host is disabled: " + failure);
         }
         if (engine.isStoreFull()) {
             lines.add("the disk of the log store is full: proposals are refused until there is space");
         }
         long commitMs = engine.commitUnderWayMs();
         if (commitMs >= SLOW_COMMIT_MS) {
-            lines.add("the log store is busy with one commit for " + commitMs + " ms: its disk is slow or hangs");
+            lines.add("a log store commit has been running for " + commitMs + " ms: the disk is slow or stalled");
         }
         lines.addAll(lifecycle.joining());
         lines.addAll(engine.wipedHosts());

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the state machine of a replica and brings it to where its log goes on: one on disk by itself, one in memory from its newest snapshot. Whatever goes
- * wrong keeps that replica from starting, closes its machine, and costs the host nothing.
+ * Creates a replica's state machine and restores it to the point where log replay starts: an on-disk one from its own
+ * data, an in-memory one from its latest snapshot. A failure closes the state machine and prevents that replica from
+ * starting, but does not affect the host.
  */
 public final class MachineOpener {
     private static final Logger LOG = LoggerFactory.getLogger(MachineOpener.class);
@@ -65,7 +66,7 @@ public final class MachineOpener {
             if (e instanceof FlotillaException.Unavailable known) {
                 throw known;
             }
-            throw unavailable(key + " has a state machine that cannot be made or opened: " + e, e);
+            throw unavailable(key + " cannot create or open its state machine: " + e, e);
         }
     }
 
@@ -97,18 +98,18 @@ public final class MachineOpener {
                 reader.verify();
                 header = reader.header();
             } catch (IOException e) {
-                throw unavailable(which + "is damaged: " + e.getMessage() + "; bring it back from a copy", e);
+                throw unavailable(which + "is damaged: " + e.getMessage() + "; restore it from a backup", e);
             }
             if (header.groupUid() != record.groupUid()
                     || header.index() != record.index()
                     || header.term() != record.term()
                     || header.kindCode() != machine.kind().code()) {
-                throw unavailable(which + "is another: " + header, null);
+                throw unavailable(which + "does not match the stored file: " + header, null);
             }
             recover(key, machine, reader, stop);
             return new ReplicaMachine(machine, header.index(), header.commandIndex());
         } catch (IOException e) {
-            throw unavailable(which + "cannot be read: " + e + "; bring it back from a copy", e);
+            throw unavailable(which + "cannot be read: " + e + "; restore it from a backup", e);
         }
     }
 
@@ -119,7 +120,7 @@ public final class MachineOpener {
         try {
             machine.recoverFromSnapshot(reader.state(), files, stop);
         } catch (Throwable e) { // whatever user code throws
-            throw unavailable(key + " has a state machine that cannot recover from its snapshot: " + e, e);
+            throw unavailable(key + " state machine cannot recover from its snapshot: " + e, e);
         } finally {
             delete(directory, files);
         }
@@ -132,7 +133,7 @@ public final class MachineOpener {
             }
             Files.deleteIfExists(directory);
         } catch (IOException e) { // the next recovery writes over it
-            LOG.warn("a file of a snapshot is left over: {}", e.toString());
+            LOG.warn("cannot delete a file extracted from a snapshot: {}", e.toString());
         }
     }
 
@@ -148,16 +149,17 @@ public final class MachineOpener {
             throw refused(
                     key,
                     machine,
-                    key + " has a state machine that applied index " + machine.appliedIndex() + ", but its log ends at "
-                            + lastIndex + ": the log lost entries, or the machine is another's");
+                    key + " state machine has applied index " + machine.appliedIndex() + ", but its log ends at "
+                            + lastIndex
+                            + ": log entries are missing, or the state machine's data belongs to another replica");
         }
         if (log != null && machine.appliedIndex() < log.firstIndex() - 1) {
             throw refused(
                     key,
                     machine,
-                    key + " has a state machine that applied index " + machine.appliedIndex()
+                    key + " state machine has applied index " + machine.appliedIndex()
                             + ", but its log begins at " + log.firstIndex()
-                            + ": data of the machine that were synced are gone; bring them back from a copy");
+                            + ": synced state machine data is missing; restore it from a backup");
         }
     }
 
@@ -176,7 +178,7 @@ public final class MachineOpener {
         try {
             machine.close();
         } catch (Throwable e) { // whatever user code throws, its replica has stopped and its host goes on
-            LOG.warn("{} closing the state machine: {}", key, e.toString());
+            LOG.warn("{} cannot close the state machine: {}", key, e.toString());
         }
     }
 

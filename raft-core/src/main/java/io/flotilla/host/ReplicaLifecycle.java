@@ -372,7 +372,7 @@ public final class ReplicaLifecycle implements GroupEvents {
                 if (slot.joining != null && slot.stopped == null) {
                     lines.add("group " + group
                             + (slot.joinFailure == null
-                                    ? " has not made this host a member yet"
+                                    ? " has not added this host as a member yet"
                                     : " could not be joined: " + slot.joinFailure));
                 }
             });

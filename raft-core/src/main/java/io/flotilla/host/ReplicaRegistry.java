@@ -7,7 +7,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The replicas of a host by group: found without a lock, as every request does, and listed in the order of group ids. Thread safe. */
+/**
+ * A host's replicas by group id. Lookups, which every request needs, are lock-free; listings are ordered by group id.
+ * Thread safe.
+ */
 public final class ReplicaRegistry {
     private final ConcurrentHashMap<Long, ReplicaHandle> byGroup = new ConcurrentHashMap<>();
     /** The same, in order; guarded by itself. */

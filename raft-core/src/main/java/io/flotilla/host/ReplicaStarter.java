@@ -86,7 +86,7 @@ public final class ReplicaStarter {
 
     public static FlotillaException takesNoPart(String hostId, String failure) {
         return new FlotillaException.Unavailable(
-                Outcome.NOT_APPLIED, "host " + hostId + " takes no part: " + failure, null);
+                Outcome.NOT_APPLIED, "host " + hostId + " is disabled: " + failure, null);
     }
 
     /** Prepares an initial member of a new group, or a recorded replica. */
@@ -167,7 +167,7 @@ public final class ReplicaStarter {
         if (state == null) {
             throw new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED,
-                    entry.key() + " is recorded, but its log is not in the store: it is damaged",
+                    entry.key() + " is recorded, but its log is not in the store: the store is damaged",
                     null);
         }
         String quarantine = entry.quarantine;
@@ -212,16 +212,16 @@ public final class ReplicaStarter {
     private static void requireAgreement(GroupRecord record, GroupConfig group, StateMachineKind kind) {
         String which = "group " + group.groupId() + " is recorded on this host ";
         if (record.replicaId() != group.replicaId() && group.replicaId() != GroupConfig.JOINING) {
-            throw new FlotillaException.InvalidRequest(
-                    which + "with replica " + record.replicaId() + ", the start says replica " + group.replicaId());
+            throw new FlotillaException.InvalidRequest(which + "with replica " + record.replicaId()
+                    + ", but was started with replica " + group.replicaId());
         }
         if (record.kindCode() != kind.code()) {
             throw new FlotillaException.InvalidRequest(which + "with a state machine of kind "
-                    + StateMachineKind.ofCode(record.kindCode()) + ", the start says " + kind);
+                    + StateMachineKind.ofCode(record.kindCode()) + ", but was started with " + kind);
         }
         if (group.founders() != null && !group.foundingMembership().equals(record.founding())) {
-            throw new FlotillaException.InvalidRequest(
-                    which + "with founders " + record.founding().voters() + ", the start says " + group.founders());
+            throw new FlotillaException.InvalidRequest(which + "with initial members "
+                    + record.founding().voters() + ", but was started with " + group.founders());
         }
     }
 
@@ -246,7 +246,7 @@ public final class ReplicaStarter {
             throw MachineOpener.refused(
                     key,
                     machine,
-                    key + " is a new replica, but its state machine has data already, up to index "
+                    key + " is a new replica, but its state machine already has data up to index "
                             + machine.appliedIndex() + "; delete the data of the former replica and join again");
         }
         return prepared(

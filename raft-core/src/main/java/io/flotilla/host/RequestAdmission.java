@@ -62,13 +62,13 @@ public final class RequestAdmission {
             Proposal distant = new Proposal(groupId, copy(length, payload, buffer, offset), timeoutNs, routing);
             if (!engine.offerDistant(distant)) {
                 distant.completeExceptionally(new FlotillaException.Busy(
-                        "too many proposals for groups that have no replica on this host are under way; back off"));
+                        "too many proposals are in flight for groups that have no replica on this host; back off"));
             }
             return distant;
         }
         if (engine.isStoreFull()) {
             return CompletableFuture.failedFuture(
-                    new FlotillaException.Busy("the disk of this host's log store is full; make space"));
+                    new FlotillaException.Busy("the disk of this host's log store is full; free disk space"));
         }
         if (!handle.admit(ProposalBatcher.weight(length))) {
             return CompletableFuture.failedFuture(handle.busy());
@@ -116,13 +116,13 @@ public final class RequestAdmission {
         }
         if (timeout.isNegative() || timeout.isZero()) {
             return new FlotillaException.DeadlineExceeded(
-                    Outcome.NOT_APPLIED, "the timeout " + timeout + " is over before it begins; it must be positive");
+                    Outcome.NOT_APPLIED, "the timeout " + timeout + " has already expired; it must be positive");
         }
         return null;
     }
 
     private static FlotillaException inboxFull() {
-        return new FlotillaException.Busy("the inbox of the group's worker is full; back off");
+        return new FlotillaException.Busy("the request queue of the group's step worker is full; back off");
     }
 
     /** Submits a membership change, unless the hosts that it names are invalid. */

@@ -96,8 +96,7 @@ public final class SnapshotExport {
     }
 
     private static FlotillaException failed(ReplicaHandle handle, IOException cause) {
-        return new FlotillaException.SnapshotFailed(
-                handle.key() + " has a snapshot that cannot be exported: " + cause, cause);
+        return new FlotillaException.SnapshotFailed(handle.key() + " snapshot cannot be exported: " + cause, cause);
     }
 
     private static void copy(StoredFile file, Path target) throws IOException {

@@ -18,10 +18,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A snapshot that was exported, in the storage of a host that is to begin a group with it: the same state, under the identity and the members of the new group.
+ * An exported snapshot copied into a host's storage to bootstrap a group. It has the original state, with the identity
+ * and membership of the new group.
  *
- * @param group as the host records it
- * @param snapshot as the host records it; its machine has still to take it over
+ * @param group the group record to store
+ * @param snapshot the snapshot record to store; the state machine has not installed the snapshot yet
  */
 public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
     /**

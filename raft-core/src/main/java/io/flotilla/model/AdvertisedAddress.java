@@ -4,7 +4,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an address must be that others are told, as {@code host:port} or {@code [v6]:port}. Nothing is looked up: a name may turn out to lead nowhere.
+ * Validates advertised addresses, {@code host:port} or {@code [v6]:port}. Does not resolve names, so a valid address
+ * may be unreachable.
  */
 public final class AdvertisedAddress {
     /** Longest one in bytes: as long as a name. */
@@ -18,7 +19,9 @@ public final class AdvertisedAddress {
 
     private AdvertisedAddress() {}
 
-    /** True for an address that stands for all interfaces of a machine, such as {@code 0.0.0.0:7001} and {@code [::]:7001}. */
+    /**
+     * Returns whether the address is a wildcard for all interfaces, such as {@code 0.0.0.0:7001} or {@code [::]:7001}.
+     */
     public static boolean isWildcard(String address) {
         String host = hostOf(address);
         boolean bracketed = host.startsWith("[") && host.endsWith("]");
@@ -26,19 +29,21 @@ public final class AdvertisedAddress {
                 .matches();
     }
 
-    /** Why nobody can be told to use {@code address}, in words that can be logged; null if it will do. */
+    /** Returns why {@code address} cannot be advertised, as text that is safe to log, or null if it is valid. */
     public static @Nullable String problem(String address) {
         String shown = "\"" + address.replaceAll("[^ -~]", "?") + "\"";
         if (address.length() > MAX_BYTES) {
-            return "an address has at most " + MAX_BYTES + " characters, not " + address.length();
+            return "an address must have at most " + MAX_BYTES + " characters, not " + address.length();
         }
         String port = address.substring(address.lastIndexOf(':') + 1);
         boolean sound =
                 HOST.matcher(hostOf(address)).matches() && PORT.matcher(port).matches();
         if (!sound || Integer.parseInt(port) < 1 || Integer.parseInt(port) > MAX_PORT) {
-            return "an address is host:port or [v6]:port with a port of 1.." + MAX_PORT + ", not " + shown;
+            return "an address must be host:port or [v6]:port with a port of 1.." + MAX_PORT + ", not " + shown;
         }
-        return isWildcard(address) ? "nobody can be reached at " + shown + ", which stands for all interfaces" : null;
+        return isWildcard(address)
+                ? "peers cannot connect to " + shown + ", which is a wildcard address for all interfaces"
+                : null;
     }
 
     private static String hostOf(String address) {

@@ -1,8 +1,8 @@
 package io.flotilla.model;
 
-/** Bytes that should be a block are not one, or are a block of another group. */
+/** An entry block is malformed or belongs to another group. */
 public final class CorruptBlockException extends RuntimeException {
-    /** @param message what was found and what was expected */
+    /** @param message the actual and expected values */
     public CorruptBlockException(String message) {
         super(message);
     }

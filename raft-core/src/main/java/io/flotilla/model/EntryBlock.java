@@ -5,8 +5,8 @@ import java.util.zip.CRC32C;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The unit of the log: consecutive entries of one group and one term in one byte range. The same bytes go to the log in
- * memory, the store, the wire and the state machine, and are never encoded again.
+ * The unit of the log: consecutive entries of one group and term in one byte range. The in-memory log, the store, the
+ * network and the state machine all use the same bytes without re-encoding.
  *
  * <pre>
  * header (little endian)                      entry
@@ -23,9 +23,9 @@ import org.agrona.concurrent.UnsafeBuffer;
  *  36       entries
  * </pre>
  *
- * <p>The seed of the checksum is the groupUid: a block that lands in another group, or in another incarnation of the same group
- * id, fails its check. Immutable: the array must not change once it is handed over; it may be shared with other
- * blocks. Where blocks are cut has no meaning; no rule refers to it.
+ * <p>The checksum is seeded with the groupUid, so a block fails verification in another group, or in another
+ * incarnation of the same group id. Immutable: the backing array may be shared with other blocks and must not be
+ * modified. Block boundaries have no meaning in the protocol.
  */
 public final class EntryBlock {
     public static final int VERSION = 1;
@@ -60,10 +60,10 @@ public final class EntryBlock {
     }
 
     /**
-     * Takes a block out of bytes that came from a wire or a disk, checking its structure, every entry's length and its
-     * checksum. The array is kept, not copied.
+     * Parses a block read from the network or disk, verifying its structure, entry lengths and checksum. The array is
+     * retained, not copied.
      *
-     * @throws CorruptBlockException saying what was found and what was expected
+     * @throws CorruptBlockException if verification fails; the message gives the actual and expected values
      */
     public static EntryBlock parse(byte[] bytes, int offset, int available, long groupUid) {
         UnsafeBuffer buffer = new UnsafeBuffer(bytes, offset, available);
@@ -101,7 +101,7 @@ public final class EntryBlock {
         return bytes;
     }
 
-    /** Where the block begins in {@link #bytes()}. */
+    /** The offset of the block in {@link #bytes()}. */
     public int offset() {
         return offset;
     }
@@ -131,7 +131,7 @@ public final class EntryBlock {
         return term;
     }
 
-    /** Kind of its entries, one of {@link EntryKind}: a block holds one kind, and a membership alone. */
+    /** The {@link EntryKind} shared by all entries of the block. A membership entry always has a block to itself. */
     public byte kind() {
         return bytes[offset + HEADER_LENGTH + ENTRY_KIND_OFFSET];
     }
@@ -142,8 +142,8 @@ public final class EntryBlock {
     }
 
     /**
-     * The entries {@code [low, high)} as a block of their own, with a new header and checksum; this block when the range
-     * is all of it. The rare case of flow control and of conflicts.
+     * Returns entries {@code [low, high)} as a block with a new header and checksum, or this block if the range covers
+     * it. Needed only rarely, for flow control and log conflicts.
      *
      * @throws IllegalArgumentException if the range is empty or not within the block
      */

@@ -6,8 +6,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Gathers entries into a block. To be reused: {@link #build} copies what was gathered into an array of exactly the
- * block's size and leaves the builder empty. Not thread safe.
+ * Builds entry blocks. Reusable: {@link #build} copies the entries into an array of the exact size and resets the
+ * builder. Not thread safe.
  */
 public final class EntryBlockBuilder {
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
@@ -29,7 +29,7 @@ public final class EntryBlockBuilder {
         scratch.putBytes(start, payload);
     }
 
-    /** Number of entries gathered. */
+    /** The number of entries added. */
     public int entryCount() {
         return entryCount;
     }
@@ -39,10 +39,10 @@ public final class EntryBlockBuilder {
         return EntryBlock.HEADER_LENGTH + length;
     }
 
-    /** Makes the block and empties the builder. At least one entry must have been added. */
+    /** Builds the block and resets the builder. Requires at least one entry. */
     public EntryBlock build(long firstIndex, long term, long groupUid) {
         if (entryCount == 0) {
-            throw new IllegalStateException("a block has at least one entry");
+            throw new IllegalStateException("a block must have at least one entry");
         }
         EntryBlock block = seal(scratch.byteArray(), 0, length, firstIndex, entryCount, term, groupUid);
         length = 0;
@@ -57,7 +57,7 @@ public final class EntryBlockBuilder {
         return builder.build(index, term, groupUid);
     }
 
-    /** Copies encoded entries into a new array behind a new header. */
+    /** Copies encoded entries into a new array, after a new header. */
     static EntryBlock seal(byte[] entries, int from, int size, long firstIndex, int count, long term, long groupUid) {
         byte[] bytes = new byte[EntryBlock.HEADER_LENGTH + size];
         UnsafeBuffer buffer = new UnsafeBuffer(bytes);

@@ -5,8 +5,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Walks the entries of a block. A flyweight to be reused; not thread safe. Blocks are checked when they are parsed, so the walk
- * trusts their lengths.
+ * A reusable cursor over the entries of a block. It trusts entry lengths, which were verified when the block was
+ * parsed. Not thread safe.
  */
 public final class EntryCursor {
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
@@ -16,7 +16,7 @@ public final class EntryCursor {
     private int payloadLength;
     private byte kind;
 
-    /** Stands before the first entry of {@code block}. */
+    /** Positions the cursor before the first entry of {@code block}. */
     public void wrap(EntryBlock block) {
         buffer.wrap(block.bytes());
         position = block.offset() + EntryBlock.HEADER_LENGTH;
@@ -47,12 +47,12 @@ public final class EntryCursor {
         return kind;
     }
 
-    /** The array around the payload, read only; offsets are into it. */
+    /** The buffer that contains the payload, and to which offsets refer. Read only. */
     public DirectBuffer buffer() {
         return buffer;
     }
 
-    /** Where the payload begins in {@link #buffer()}, which is also its place in the block's array. */
+    /** The offset of the payload in both {@link #buffer()} and the block's array. */
     public int payloadOffset() {
         return position - payloadLength;
     }

@@ -2,7 +2,7 @@ package io.flotilla.model;
 
 /** The kinds of log entry, as the byte that is stored. */
 public final class EntryKind {
-    /** Carries nothing: the entry with which a new leader opens its term (thesis §6.4). */
+    /** The no-op entry that a new leader appends at the start of its term (Raft thesis §6.4). */
     public static final byte EMPTY = 0;
     /** A user's command. */
     public static final byte COMMAND = 1;
@@ -11,7 +11,10 @@ public final class EntryKind {
 
     private EntryKind() {}
 
-    /** True for the kinds of this release. An entry of any other must not be passed over: a newer release gave it a meaning. */
+    /**
+     * Returns whether this release supports the kind. Entries of other kinds come from a newer release and must not be
+     * skipped.
+     */
     public static boolean isKnown(byte kind) {
         return kind >= EMPTY && kind <= MEMBERSHIP;
     }

@@ -1,11 +1,11 @@
 package io.flotilla.model;
 
 /**
- * What a replica must not forget (thesis Figure 3.1), and a hint.
+ * A replica's persistent Raft state (Raft thesis, Figure 3.1) and a commit hint.
  *
- * @param term the latest term seen; 0 before the first
+ * @param term the latest term seen; initially 0
  * @param vote the replica voted for in {@code term}; 0 for none
- * @param commit a commit index that was true when it was written; a hint only, may lag, never leads
+ * @param commit the commit index at the time of writing; may lag the real one, but never exceeds it
  */
 public record HardState(long term, long vote, long commit) {
     /** The state of a replica that never ran. */

@@ -5,25 +5,28 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log stores of other hosts as one host has met them, and where hosts are, by hostId.
+ * The store incarnations and addresses of peers as known to one host, by host id.
  *
- * @param latest with which each host was met last
- * @param first with which each was met first: the one that is meant where a membership names none
- * @param addresses of hosts that are known to be somewhere
+ * @param latest the incarnation in each peer's latest handshake
+ * @param first the incarnation in each peer's first handshake; used when a membership specifies none
+ * @param addresses the known addresses
  */
 public record KnownStores(
         SortedMap<String, Long> latest, SortedMap<String, Long> first, SortedMap<String, String> addresses) {
-    /** Stores of hosts whose addresses are not known. */
+    /** Creates an instance without addresses. */
     public KnownStores(SortedMap<String, Long> latest, SortedMap<String, Long> first) {
         this(latest, first, Collections.emptySortedMap());
     }
 
-    /** The same stores of hosts that are there. */
+    /** Returns a copy with the given {@code addresses}. */
     public KnownStores at(SortedMap<String, String> newAddresses) {
         return new KnownStores(latest, first, newAddresses);
     }
 
-    /** True if the host of {@code member} comes with another store than the one that the member counted with: what it promised is forgotten. */
+    /**
+     * Returns whether the member's host now has a different store incarnation, so that its votes and acknowledged
+     * entries are lost.
+     */
     public boolean isLost(Member member) {
         Long now = latest.get(member.hostId());
         Long counted =
@@ -31,7 +34,7 @@ public record KnownStores(
         return now != null && counted != null && !now.equals(counted);
     }
 
-    /** The store that a member of this host would count with; null while it was never met. */
+    /** Returns the store incarnation for a new member on that host; null before the first handshake with it. */
     public @Nullable Long of(String hostId) {
         return latest.get(hostId);
     }

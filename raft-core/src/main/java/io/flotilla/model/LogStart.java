@@ -1,16 +1,16 @@
 package io.flotilla.model;
 
 /**
- * Where a log begins anew: behind the last entry that a snapshot stands for.
+ * The last entry covered by a snapshot, after which a reset log starts.
  *
- * @param index of that entry; at least 1
- * @param term of that entry; at least 1
+ * @param index the entry's index, at least 1
+ * @param term the entry's term, at least 1
  */
 public record LogStart(long index, long term) {
     public LogStart {
         if (index < 1 || term < 1) {
             throw new IllegalArgumentException(
-                    "a log begins anew behind an entry, not behind (" + index + ", t" + term + ")");
+                    "a log start needs an index and a term of at least 1, not (" + index + ", t" + term + ")");
         }
     }
 }

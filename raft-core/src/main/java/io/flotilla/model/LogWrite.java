@@ -4,17 +4,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's part of a batch for the log store.
+ * One group's part of a log store batch.
  *
  * @param key the replica
- * @param groupUid seed of the blocks' checksums
- * @param writeId rising number of this group's writes, from 1 (continues after a restart)
- * @param hardState term and vote to keep, with the commit hint; null when term and vote did not change
- * @param commitHint the commit index known now; never goes back; written along, never a reason to write
- * @param blocks consecutive blocks; they replace everything from the first one's first index on; may be empty
+ * @param groupUid the seed of the blocks' checksums
+ * @param writeId the group's write sequence number; starts at 1 and continues across restarts
+ * @param hardState the term, vote and commit hint to persist; null if term and vote are unchanged
+ * @param commitHint the current commit index; never decreases, and never triggers a write by itself
+ * @param blocks consecutive blocks that replace all entries from their first index on; may be empty
  * @param compactTo entries up to and including this index are no longer needed; 0 for no change
- * @param start null, or: before the blocks of this write are appended the log is emptied, whatever it held, and begins behind this entry, to which
- *     {@code commitHint} has come at least
+ * @param start if not null, the log is cleared and restarts after this entry before {@code blocks} are appended;
+ *     {@code commitHint} must be at least its index
  */
 public record LogWrite(
         ReplicaKey key,
@@ -27,12 +27,12 @@ public record LogWrite(
         @Nullable LogStart start) {
     public LogWrite {
         if (start != null && commitHint < start.index()) {
-            throw new IllegalArgumentException(
-                    key + " begins anew behind " + start.index() + ", which is not committed: " + commitHint);
+            throw new IllegalArgumentException(key + " cannot reset its log to start after index " + start.index()
+                    + ", which is not committed; the commit index is " + commitHint);
         }
     }
 
-    /** A write to a log that goes on: without a {@code start}. */
+    /** Creates a write that does not reset the log: {@code start} is null. */
     public LogWrite(
             ReplicaKey key,
             long groupUid,

@@ -1,41 +1,42 @@
 package io.flotilla.model;
 
 /**
- * One replica of a group, as its membership knows it.
+ * One replica in a group's membership.
  *
- * @param hostId the host that holds it; empty only where a membership of the first release names a leaving voter by its id alone
- * @param address where that host was called when the entry was made; empty while nobody has said
- * @param storeIncarnation of that host's log store: what another store says in this replica's name does not count; 0 while that store is not known
- * @param role what it is now; {@link MemberRole#LEAVING} for one that only the outgoing configuration has
- * @param target what it will be when the change under way is done; the same as {@code role} when there is none
+ * @param hostId the replica's host; empty only for a leaving voter in a version 1 membership, which records just its id
+ * @param address the host's address when the entry was created; empty if unknown
+ * @param storeIncarnation the incarnation of the host's log store, or 0 if unknown. Messages sent as this replica from
+ *     another incarnation are ignored
+ * @param role the current role; {@link MemberRole#LEAVING} if the replica is only in the outgoing configuration
+ * @param target the role after the pending membership change; equal to {@code role} if there is none
  */
 public record Member(String hostId, String address, long storeIncarnation, MemberRole role, MemberRole target) {
-    /** A member of which only the host is known, and which no change concerns. */
+    /** Returns a member with no known address or store incarnation, and no pending change. */
     public static Member of(String hostId, MemberRole role) {
         return new Member(hostId, "", 0, role, role);
     }
 
-    /** The same with another role now. */
+    /** Returns a copy with the given {@code role}. */
     public Member withRole(MemberRole newRole) {
         return new Member(hostId, address, storeIncarnation, newRole, target);
     }
 
-    /** The same on the way to another role. */
+    /** Returns a copy with the given {@code target}. */
     public Member withTarget(MemberRole newTarget) {
         return new Member(hostId, address, storeIncarnation, role, newTarget);
     }
 
-    /** The same at another address. */
+    /** Returns a copy with the given {@code address}. */
     public Member withAddress(String newAddress) {
         return new Member(hostId, newAddress, storeIncarnation, role, target);
     }
 
-    /** The same with its store known. */
+    /** Returns a copy with the given {@code storeIncarnation}. */
     public Member withStore(long incarnation) {
         return new Member(hostId, address, incarnation, role, target);
     }
 
-    /** True if nothing is known but host and role, as in memberships of the first release. */
+    /** Returns whether only the host and role are set, as in version 1 of the membership format. */
     boolean isPlain() {
         return address.isEmpty()
                 && storeIncarnation == 0

@@ -2,18 +2,18 @@ package io.flotilla.model;
 
 import java.util.Locale;
 
-/** What a member of a group is, and what a change makes of it. */
+/** The current or target role of a group member. */
 public enum MemberRole {
-    /** Holds the log, votes, can lead. */
+    /** Stores the log, votes, and can become leader. */
     VOTER,
-    /** Receives the log and has no say (thesis §4.2.1). */
+    /** Receives the log but does not vote (Raft thesis §4.2.1). */
     LEARNER,
     /** Votes and holds no data. */
     WITNESS,
-    /** No member once the change is done; until then it counts where it counted before it. */
+    /** Is being removed. Counts toward its previous quorums until the membership change completes. */
     LEAVING;
 
-    /** As people write it. */
+    /** Returns the role's name for use in messages. */
     public String words() {
         return name().toLowerCase(Locale.ROOT);
     }

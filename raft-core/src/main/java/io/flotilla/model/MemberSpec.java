@@ -1,16 +1,16 @@
 package io.flotilla.model;
 
 /**
- * What a host shall be in a group once a change of its membership is done.
+ * The desired role and address of a host in a membership change.
  *
- * @param role voter or learner; witnesses cannot be started yet
- * @param address where the host is called, as {@code host:port}; empty for where it is known to be
+ * @param role voter or learner; witnesses are not supported yet
+ * @param address {@code host:port}, or empty to keep the known address
  */
 public record MemberSpec(MemberRole role, String address) {
-    /** @throws IllegalArgumentException for a role that nobody can be given */
+    /** @throws IllegalArgumentException if the role is neither voter nor learner */
     public MemberSpec {
         if (role != MemberRole.VOTER && role != MemberRole.LEARNER) {
-            throw new IllegalArgumentException("a member can be made a voter or a learner, not " + role.words());
+            throw new IllegalArgumentException("a member's role must be voter or learner, not " + role.words());
         }
     }
 

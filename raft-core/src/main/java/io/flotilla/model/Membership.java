@@ -8,16 +8,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Who belongs to a group. The four first components say it by kind, replicaId to hostId; {@code members} says all that is known of each. While
- * {@code outgoing} is not empty the group is in joint consensus (thesis §4.3): every decision needs a majority of {@code voters} and witnesses, and
- * a majority of {@code outgoing}. Immutable; iteration is by replicaId.
+ * The members of a group. {@code voters}, {@code learners} and {@code witnesses} map replica id to host id;
+ * {@code members} has the details. While {@code outgoing} is not empty, the group is in joint consensus (Raft thesis
+ * §4.3): every decision needs a majority of voters and witnesses, and a majority of {@code outgoing}. Immutable;
+ * iteration is in replica id order.
  *
  * @param voters full members that vote
- * @param learners members that receive the log and do not count
- * @param witnesses members that vote and hold no data
- * @param outgoing ids of the voters and witnesses of the configuration that a joint change leaves; empty otherwise
- * @param members every replica of either configuration
- * @param highestReplicaId the highest id that the group has ever given out: ids never come back
+ * @param learners members that receive the log but do not vote
+ * @param witnesses members that vote but hold no data
+ * @param outgoing during joint consensus, the ids of the old configuration's voters and witnesses; otherwise empty
+ * @param members every replica in either configuration
+ * @param highestReplicaId the highest id that the group has assigned; ids are never reused
  */
 public record Membership(
         SortedMap<Long, String> voters,
@@ -34,7 +35,7 @@ public record Membership(
         learners = agreed(members, MemberRole.LEARNER, learners);
         witnesses = agreed(members, MemberRole.WITNESS, witnesses);
         if (voters.isEmpty()) {
-            throw new IllegalArgumentException("a group has at least one voter");
+            throw new IllegalArgumentException("a group must have at least one voter");
         }
         if (!members.keySet().containsAll(outgoing)) {
             throw new IllegalArgumentException("outgoing " + outgoing + " are not all among " + members.keySet());
@@ -45,12 +46,16 @@ public record Membership(
             }
         }
         if (members.lastKey() > highestReplicaId) {
-            throw new IllegalArgumentException("replica " + members.lastKey()
-                    + " is above the highest id that was given out, " + highestReplicaId);
+            throw new IllegalArgumentException(
+                    "replica " + members.lastKey() + " is above the highest assigned replica id, " + highestReplicaId);
         }
     }
 
-    /** A membership of which only hosts are known. @throws IllegalArgumentException if a replica is of two kinds, or there is no voter */
+    /**
+     * Creates a membership without addresses or store incarnations.
+     *
+     * @throws IllegalArgumentException if a replica has two roles, or there is no voter
+     */
     public Membership(
             SortedMap<Long, String> voters,
             SortedMap<Long, String> learners,
@@ -68,7 +73,7 @@ public record Membership(
         this(voters, learners, witnesses, outgoing, members, members.isEmpty() ? 0 : members.lastKey());
     }
 
-    /** The membership that {@code members} make up; {@code outgoing} as in the record. */
+    /** Creates a membership, deriving its voters, learners and witnesses from {@code members}. */
     public static Membership of(SortedMap<Long, Member> members, SortedSet<Long> outgoing, long highestReplicaId) {
         return new Membership(
                 hosts(members, MemberRole.VOTER),
@@ -79,22 +84,22 @@ public record Membership(
                 highestReplicaId);
     }
 
-    /** A membership of voters alone. */
+    /** Creates a membership that has only voters. */
     public static Membership ofVoters(SortedMap<Long, String> voters) {
         return new Membership(voters, new TreeMap<>(), new TreeMap<>(), new TreeSet<>());
     }
 
-    /** True while two configurations must both agree. */
+    /** Returns whether the group is in joint consensus. */
     public boolean isJoint() {
         return !outgoing.isEmpty();
     }
 
-    /** True if the id is a member of any kind, in the configuration that stays. */
+    /** Returns whether the replica has any role in the incoming (or only) configuration. */
     public boolean contains(long replicaId) {
         return voters.containsKey(replicaId) || learners.containsKey(replicaId) || witnesses.containsKey(replicaId);
     }
 
-    /** True if the id is a voter in either configuration: it may lead. */
+    /** Returns whether the replica is a voter in either configuration, and so can be the leader. */
     public boolean isVoter(long replicaId) {
         return voters.containsKey(replicaId) || (outgoing.contains(replicaId) && !witnesses.containsKey(replicaId));
     }
@@ -104,12 +109,12 @@ public record Membership(
         return members.values().stream().anyMatch(member -> member.hostId().equals(hostId));
     }
 
-    /** True while some member is not yet what a change wants it to be. */
+    /** Returns whether a membership change is in progress: some member has not reached its target role. */
     public boolean isChanging() {
         return isJoint() || members.values().stream().anyMatch(member -> member.role() != member.target());
     }
 
-    /** Every member of every kind, replicaId to hostId, in the configuration that stays. */
+    /** Returns all members of the incoming (or only) configuration, replica id to host id. */
     public SortedMap<Long, String> all() {
         SortedMap<Long, String> all = new TreeMap<>(voters);
         all.putAll(learners);
@@ -117,7 +122,7 @@ public record Membership(
         return all;
     }
 
-    /** True if nothing is known but hosts and kinds, as in memberships of the first release. */
+    /** Returns whether only hosts and roles are set, as in version 1 of the membership format. */
     public boolean isPlain() {
         return highestReplicaId == members.lastKey()
                 && members.values().stream().allMatch(Member::isPlain);
@@ -127,7 +132,7 @@ public record Membership(
             SortedMap<Long, Member> members, MemberRole role, SortedMap<Long, String> given) {
         SortedMap<Long, String> hosts = hosts(members, role);
         if (!hosts.equals(given)) {
-            throw new IllegalArgumentException(role.words() + " members are " + hosts + ", and not " + given);
+            throw new IllegalArgumentException(role.words() + " members are " + hosts + ", not " + given);
         }
         return Collections.unmodifiableSortedMap(hosts);
     }

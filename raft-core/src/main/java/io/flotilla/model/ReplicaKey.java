@@ -1,10 +1,10 @@
 package io.flotilla.model;
 
 /**
- * Names one replica: one member of one group.
+ * Identifies a replica: one member of one group.
  *
  * @param groupId any number chosen by the user, unique in a deployment
- * @param replicaId at least 1, never used again in its group after removal
+ * @param replicaId at least 1; never reused in its group after removal
  */
 public record ReplicaKey(long groupId, long replicaId) {
     public ReplicaKey {
@@ -13,7 +13,7 @@ public record ReplicaKey(long groupId, long replicaId) {
         }
     }
 
-    /** The form in which messages to people begin: {@code [group:replica]}. */
+    /** Returns {@code [group:replica]}, the prefix of log lines and error messages. */
     @Override
     public String toString() {
         return "[" + groupId + ":" + replicaId + "]";

@@ -1,31 +1,31 @@
 package io.flotilla.model;
 
 /**
- * How far a host's log store had come at some moment. Two points of one store can be compared, which tells a store that went back in
- * time (a restored copy, a rolled back disk image) from one that went on.
+ * A position in the history of a log store. Comparing two positions reveals a rollback, such as a restored backup or
+ * disk image.
  *
- * @param store incarnation of the store
- * @param opening how often the store had been opened, from 1; 0 if nothing is known
- * @param openingId random number of that opening, which tells it from one with the same number of a copy
- * @param commits batches that the store had made durable, at least
+ * @param store the store incarnation
+ * @param opening how many times the store had been opened, from 1; 0 if unknown
+ * @param openingId a random id that distinguishes this opening from one with the same number in a copy of the store
+ * @param commits a lower bound on the number of batches that the store had made durable
  */
 public record StorePoint(long store, long opening, long openingId, long commits) {
-    /** Nothing is known. */
+    /** The unknown position. */
     public static final StorePoint NONE = new StorePoint(0, 0, 0, 0);
 
-    /** True if it says something. */
+    /** Returns whether the position is known. */
     public boolean isKnown() {
         return opening > 0;
     }
 
-    /** True if both are of one opening of one store. */
+    /** Returns whether both positions belong to the same opening of the same store. */
     public boolean isSameOpening(StorePoint other) {
         return store == other.store && opening == other.opening && openingId == other.openingId;
     }
 
     /**
-     * False if a store that was once at {@code before} cannot be here unless it went back in time. Within an opening commits are not compared:
-     * what is said of them may overtake one another.
+     * Returns false if a store at {@code before} could reach this position only through a rollback. Commit counts
+     * within one opening are not compared, because their reports can be reordered.
      */
     public boolean canFollow(StorePoint before) {
         if (!before.isKnown() || store != before.store || isSameOpening(before)) {

@@ -3,9 +3,9 @@ package io.flotilla.model;
 import java.util.Arrays;
 
 /**
- * The term of every index of a log, as runs: terms never fall along a log, so a log of millions of entries has as many
- * runs as it saw leaders. Covers {@code [firstIndex - 1, lastIndex]}: the entry before the first is known by its term
- * alone (0 before index 1), because a Replicate may name it as its previous entry. Not thread safe.
+ * The term of every log index, run-length encoded. Terms never decrease along a log, so there is one run per leader.
+ * Covers {@code [firstIndex - 1, lastIndex]}: the term before the first entry (0 before index 1) is kept because
+ * AppendEntries (Replicate) may refer to it. Not thread safe.
  */
 public final class TermRuns {
     private static final long[] NONE = {};
@@ -25,7 +25,7 @@ public final class TermRuns {
     private long lastIndex;
     private long lastTerm;
 
-    /** A log that is empty after an entry {@code (index, term)}; {@code (0, 0)} for a new log. */
+    /** Creates an empty log that starts after entry {@code (index, term)}; {@code (0, 0)} for a new log. */
     public TermRuns(long index, long term) {
         start = index;
         startTerm = term;
@@ -33,7 +33,7 @@ public final class TermRuns {
         lastTerm = term;
     }
 
-    /** A copy that changes on its own. */
+    /** Returns an independent copy. */
     public TermRuns copy() {
         TermRuns copy = new TermRuns(start, startTerm);
         copy.runs = runs.length == 0 ? NONE : runs.clone();
@@ -94,7 +94,7 @@ public final class TermRuns {
         lastIndex = newLastIndex;
     }
 
-    /** Forgets entries up to and including {@code index}, keeping its term. */
+    /** Discards entries up to and including {@code index}, but keeps the term at {@code index}. */
     public void compactTo(long index) {
         if (index <= start) {
             return;

@@ -1,5 +1,6 @@
 /**
- * The values that everything else speaks of: entry blocks, messages, memberships, writes. Immutable; free of threads and of I/O.
+ * Value types shared by all layers: entry blocks, messages, memberships and log writes. The values are immutable and
+ * use no threads or I/O.
  */
 @NullMarked
 package io.flotilla.model;

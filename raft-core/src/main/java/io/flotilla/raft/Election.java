@@ -20,7 +20,7 @@ final class Election {
      */
     void campaign(boolean forTransfer) {
         if (raft.role().kind() == RoleKind.LEADER || !raft.canCampaign()) {
-            raft.ignore("campaign", "leads already, or may not lead");
+            raft.ignore("campaign", "already the leader, or not eligible to lead");
         } else if (raft.config().preVote() && !forTransfer) {
             raft.becomePreCandidate().ask();
         } else {
@@ -58,7 +58,7 @@ final class Election {
     /** Answers a question about an election that has not begun; nothing changes here, not even the timer (thesis §9.6). */
     void onPreVote(PreVote message) {
         if (message.term() > raft.term() && raft.isLeaderSettled()) {
-            raft.ignore(message, "a leader was heard lately");
+            raft.ignore(message, "heard from a leader recently");
             return;
         }
         boolean free = message.term() > raft.term() || (message.term() == raft.term() && mayVoteFor(message.from()));
@@ -77,7 +77,7 @@ final class Election {
     void onRequestVote(RequestVote message) {
         if (message.term() > raft.term()) {
             if (!message.transfer() && raft.isLeaderSettled()) {
-                raft.ignore(message, "a leader was heard lately");
+                raft.ignore(message, "heard from a leader recently");
                 return;
             }
             raft.becomeFollower(message.term(), 0);

@@ -56,7 +56,7 @@ class Follower extends Role {
     @Override
     void onReplicate(Replicate message) {
         if (!isWellFormed(message)) {
-            raft().ignore(message, "its blocks do not follow one another");
+            raft().ignore(message, "blocks are not consecutive");
             return;
         }
         raft().heardLeader(message.from());
@@ -84,7 +84,7 @@ class Follower extends Role {
         RaftLog log = raft().log();
         raft().heardLeader(message.from());
         if (message.commit() > log.lastIndex()) {
-            throw new ProtocolError(raft().name() + " the leader " + message.from() + " knows that entry "
+            throw new ProtocolError(raft().name() + " the leader " + message.from() + " reports that entry "
                     + message.commit() + " was durable here (term " + message.term() + "), but the log ends at "
                     + log.lastIndex() + ": entries were lost");
         }
@@ -118,7 +118,7 @@ class Follower extends Role {
     @Override
     void onTimeoutNow(TimeoutNow message) {
         if (!raft().canCampaign() || message.from() != raft().leaderId()) {
-            raft().ignore(message, "not from the leader, or may not lead");
+            raft().ignore(message, "not from the leader, or not eligible to lead");
             return;
         }
         raft().election().campaign(true);

@@ -78,7 +78,7 @@ final class ForwardedReads {
     /** The leader has placed all reads up to the answer's, or refused them. An earlier incarnation of this replica may have asked too. */
     void answered(ReadIndexResponse message) {
         if (message.requestId() > asked) {
-            raft.ignore(message, "answers what was not asked here");
+            raft.ignore(message, "no matching ReadIndex request");
             return;
         }
         int count = 0;

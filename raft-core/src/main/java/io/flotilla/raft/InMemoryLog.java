@@ -106,7 +106,7 @@ final class InMemoryLog {
         durable = Math.min(durable, end);
         nextIndex = index;
         durableIndex = Math.min(durableIndex, index - 1);
-        Invariants.check(idle <= end, "truncated what is applied, at", index, idle);
+        Invariants.check(idle <= end, "applied entries were truncated at", index, idle);
     }
 
     /** The unwritten blocks, which from now on are carried by {@code writeId}. */

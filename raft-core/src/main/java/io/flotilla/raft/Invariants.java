@@ -25,7 +25,7 @@ final class Invariants {
                 || log.durableIndex() > log.lastIndex()
                 || log.applied() < log.firstIndex() - 1
                 || log.lastTerm() > raft.term()) {
-            throw new ProtocolError(raft.name() + " pointers disagree: first " + log.firstIndex() + ", applied "
+            throw new ProtocolError(raft.name() + " inconsistent log indexes: first " + log.firstIndex() + ", applied "
                     + log.applied() + ", commit " + log.commit() + ", durable " + log.durableIndex() + ", last "
                     + log.lastIndex() + " t" + log.lastTerm() + ", term " + raft.term());
         }

@@ -175,7 +175,7 @@ final class Leader extends Role {
     void onReplicateAck(ReplicateAck message) {
         Progress progress = replication.heard(message.from());
         if (progress == null || message.matchIndex() > log.lastIndex()) {
-            raft().ignore(message, "acknowledges what was never sent");
+            raft().ignore(message, "acknowledges entries that were never sent");
             return;
         }
         counting |= progress.acknowledged(message.matchIndex(), log.firstIndex());
@@ -199,7 +199,7 @@ final class Leader extends Role {
     void onHeartbeatResponse(HeartbeatResponse message) {
         Progress progress = replication.heard(message.from());
         if (progress == null) {
-            raft().ignore(message, "answers what it was not asked");
+            raft().ignore(message, "no matching request");
             return;
         }
         progress.resume();
@@ -330,7 +330,7 @@ final class Leader extends Role {
 
     private void propose(EntryBlock block) {
         if (!canPropose()) {
-            raft().ignore(block, "leadership is being handed over");
+            raft().ignore(block, "leadership transfer in progress");
             return;
         }
         Invariants.check(block.term() == raft().term(), "proposed for another term", block.term(), raft().term());
@@ -353,13 +353,13 @@ final class Leader extends Role {
         Replicas replicas = raft().replicas();
         int position = replicas.positionOf(target);
         if (target == raft().selfId()) {
-            raft().endTransfer(target, false, "replica " + target + " leads already");
+            raft().endTransfer(target, false, "replica " + target + " is already the leader");
         } else if (position < 0
                 || !replicas.decides(position)
                 || !raft().membership().voters().containsKey(target)) {
             raft().endTransfer(target, false, "replica " + target + " is not a voter");
         } else if (raft().transferTarget() != 0) {
-            raft().endTransfer(target, false, "a transfer to " + raft().transferTarget() + " is under way");
+            raft().endTransfer(target, false, "a transfer to " + raft().transferTarget() + " is in progress");
         } else {
             timeoutNowSent = false;
             raft().beginTransfer(target);
@@ -378,6 +378,7 @@ final class Leader extends Role {
     }
 
     private ProtocolError twoLeaders(long other) {
-        return new ProtocolError(raft().name() + " leads term " + raft().term() + ", and so does replica " + other);
+        return new ProtocolError(
+                raft().name() + " is the leader of term " + raft().term() + ", but so is replica " + other);
     }
 }

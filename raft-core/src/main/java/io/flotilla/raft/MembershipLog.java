@@ -23,7 +23,7 @@ final class MembershipLog {
 
     /** @param entries ascending by index, at least one */
     MembershipLog(List<MembershipEntry> entries) {
-        Invariants.check(!entries.isEmpty(), "a log without a membership", 0, 0);
+        Invariants.check(!entries.isEmpty(), "the log has no membership", 0, 0);
         this.entries = List.copyOf(entries);
     }
 
@@ -56,7 +56,7 @@ final class MembershipLog {
         }
         List<MembershipEntry> kept =
                 entries.stream().filter(entry -> entry.index() < index).toList();
-        Invariants.check(!kept.isEmpty(), "no membership is left when the log is cut", index, currentIndex());
+        Invariants.check(!kept.isEmpty(), "log truncation leaves no membership", index, currentIndex());
         entries = kept;
         return true;
     }

@@ -29,7 +29,7 @@ final class PreCandidate extends Contender {
     @Override
     void onPreVoteResponse(PreVoteResponse message) {
         if (message.granted() && message.term() != raft().term() + 1) {
-            raft().ignore(message, "grants another term");
+            raft().ignore(message, "pre-vote is for another term");
             return;
         }
         decide(tally().count(message.from(), message.granted()));

@@ -97,7 +97,7 @@ final class Raft {
             update.leftByRepair |= Repair.isBetween(message.term(), term);
             update.removed |= !update.leftByRepair;
         } else if (replicas.positionOf(message.from()) < 0 && !isHeard(message)) {
-            ignore(message, "from no member");
+            ignore(message, "from a non-member");
         } else if (message instanceof PreVote preVote) {
             election.onPreVote(preVote);
         } else if (message instanceof RequestVote requestVote) {
@@ -169,7 +169,7 @@ final class Raft {
         }
         update.removed |= left && log.memberships().currentIndex() <= log.commit();
         outbox.flush(term);
-        Invariants.check(log.applyTo() >= update.applyTo, "applyTo fell", log.applyTo(), update.applyTo);
+        Invariants.check(log.applyTo() >= update.applyTo, "applyTo decreased", log.applyTo(), update.applyTo);
         update.applyTo = log.applyTo();
         log.memory().trim(log.applied(), role.neededFrom(), config.cachedBytes(), log.applyTo(), config.waitingBytes());
         Invariants.pointers(this);
@@ -412,7 +412,7 @@ final class Raft {
 
     private void refuseWitness() {
         if (replicas.membership().witnesses().containsKey(selfId())) {
-            throw new ProtocolError(name() + " is a witness, which cannot be started yet");
+            throw new ProtocolError(name() + " is a witness, which is not supported yet");
         }
     }
 
@@ -440,12 +440,12 @@ final class Raft {
 
     private @Nullable String refusalOf(Message message) {
         if (message.groupId() != groupId() || message.groupUid() != groupUid()) {
-            return "of another group or another incarnation of it";
+            return "wrong group or group incarnation";
         }
         if (message.to() != selfId() || message.from() == selfId()) {
             return "for another replica, or from this one";
         }
-        return message.term() < 0 || message.term() >= TERM_LIMIT ? "of an impossible term" : null;
+        return message.term() < 0 || message.term() >= TERM_LIMIT ? "invalid term" : null;
     }
 
     /**
@@ -480,7 +480,7 @@ final class Raft {
         if (message instanceof Replicate || message instanceof Heartbeat) {
             outbox.sendAfterPersist(new HeartbeatResponse(groupId(), groupUid(), selfId(), message.from(), term, 0));
         } else {
-            ignore(message, "of an earlier term");
+            ignore(message, "stale term");
         }
     }
 
@@ -501,7 +501,7 @@ final class Raft {
     }
 
     private void setTermAndVote(long newTerm, long newVote) {
-        Invariants.check(newTerm >= term, "term fell: new, old", newTerm, term);
+        Invariants.check(newTerm >= term, "term decreased: new, old", newTerm, term);
         term = newTerm;
         vote = newVote;
         durability.hardStateChanged();
@@ -522,7 +522,9 @@ final class Raft {
             endTransfer(
                     underWay.target(),
                     success,
-                    success ? "replica " + leaderId + " leads" : "another replica, " + leaderId + ", leads");
+                    success
+                            ? "replica " + leaderId + " is the leader"
+                            : "another replica, " + leaderId + ", is the leader");
         }
     }
 }

@@ -46,7 +46,7 @@ final class RaftLog {
         Invariants.check(applied <= last, "the state machine is ahead of its log: applied, last", applied, last);
         Invariants.check(
                 applied >= terms.firstIndex() - 1,
-                "the log begins after what the state machine needs: applied, first",
+                "entries that the state machine needs were compacted: applied, first",
                 applied,
                 terms.firstIndex());
         this.groupUid = groupUid;
@@ -186,7 +186,7 @@ final class RaftLog {
     }
 
     private void replaceFrom(long from, EntryBlock block) {
-        Invariants.check(from > commit, "a leader overwrites what is committed: from, commit", from, commit);
+        Invariants.check(from > commit, "the leader would overwrite committed entries: from, commit", from, commit);
         if (from <= lastIndex()) {
             memory.truncateFrom(from);
             membershipsChanged |= memberships.truncateFrom(from);
@@ -206,7 +206,7 @@ final class RaftLog {
         if (low <= high && (termAt(low) != term || termAt(high) != term)) {
             throw new ProtocolError("entries " + low + ".." + high + " are committed here with terms " + termAt(low)
                     + ".." + termAt(high) + ", and the leader has them with term " + term
-                    + ": one of the two logs was damaged or went back in time");
+                    + ": one of the two logs was damaged or rolled back");
         }
     }
 
@@ -221,7 +221,7 @@ final class RaftLog {
 
     /** The state machine has applied up to {@code index}. */
     void appliedTo(long index) {
-        Invariants.check(index <= applyTo(), "applied what was not to be applied yet", index, applyTo());
+        Invariants.check(index <= applyTo(), "entries were applied too early", index, applyTo());
         applied = Math.max(applied, index);
     }
 

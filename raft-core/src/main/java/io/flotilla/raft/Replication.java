@@ -341,7 +341,7 @@ final class Replication {
     void refused(ReplicateReject message) {
         Progress progress = heard(message.from());
         if (progress == null || !progress.isRefusalCurrent(message.rejectedIndex())) {
-            raft.ignore(message, "refuses what is not being tried");
+            raft.ignore(message, "stale rejection");
             return;
         }
         if (progress.state() != Progress.State.PROBE) {
@@ -362,7 +362,7 @@ final class Replication {
     void rangeRead(RangeRead read) {
         Progress progress = progress(read.member());
         if (progress == null || progress.state() != Progress.State.READING || progress.next() != read.low()) {
-            raft.ignore(read, "nobody waits for it");
+            raft.ignore(read, "no follower is waiting for these entries");
             return;
         }
         if (read.low() < log.firstIndex()) {

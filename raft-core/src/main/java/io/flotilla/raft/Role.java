@@ -49,15 +49,15 @@ abstract class Role {
     void tell(Backlog backlog) {}
 
     void onReplicateAck(ReplicateAck message) {
-        raft.ignore(message, "only a leader counts it");
+        raft.ignore(message, "not the leader");
     }
 
     void onReplicateReject(ReplicateReject message) {
-        raft.ignore(message, "only a leader looks further back");
+        raft.ignore(message, "not the leader");
     }
 
     void onHeartbeatResponse(HeartbeatResponse message) {
-        raft.ignore(message, "only a leader counts it");
+        raft.ignore(message, "not the leader");
     }
 
     /** Too late: the question is decided. */
@@ -72,7 +72,7 @@ abstract class Role {
     }
 
     void onReadIndexResponse(ReadIndexResponse message) {
-        raft.ignore(message, "asked for no read");
+        raft.ignore(message, "no ReadIndex request was sent");
     }
 
     void onMatchedByAll(MatchedByAll message) {
@@ -127,7 +127,7 @@ abstract class Role {
             case MATCHED_BY_ALL -> onMatchedByAll((MatchedByAll) message);
             case SNAPSHOT_OFFER -> onSnapshotOffer((SnapshotOffer) message);
             case INVITE -> {} // this replica is there already
-            case PRE_VOTE, REQUEST_VOTE, REMOVED -> raft.ignore(message, "no role takes it");
+            case PRE_VOTE, REQUEST_VOTE, REMOVED -> raft.ignore(message, "not handled by any role");
         }
     }
 }

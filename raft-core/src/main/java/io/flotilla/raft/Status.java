@@ -12,27 +12,27 @@ final class Status {
             return ofLeader(raft, leader, nowNs);
         }
         if (role instanceof Contender contender) {
-            return (role.kind() == RoleKind.CANDIDATE ? "asks for votes" : "asks for pre-votes") + " in term "
-                    + raft.term() + "; no majority: no answer from "
+            return (role.kind() == RoleKind.CANDIDATE ? "requesting votes" : "requesting pre-votes") + " in term "
+                    + raft.term() + "; no majority: no answer from replicas "
                     + contender.tally().silent();
         }
         if (!raft.canCampaign() && role.kind() != RoleKind.LEARNER) {
-            return "is no voter of its group";
+            return "not a voter of its group";
         }
         if (raft.leaderId() == 0) {
-            return "knows no leader in term " + raft.term();
+            return "no known leader in term " + raft.term();
         }
-        return raft.log().applyTo() < raft.log().commit() ? "waits for its store: " + pointers(raft.log()) : "ok";
+        return raft.log().applyTo() < raft.log().commit() ? "waiting for the log store: " + pointers(raft.log()) : "ok";
     }
 
     private static String ofLeader(Raft raft, Leader leader, long nowNs) {
         StringBuilder words = new StringBuilder();
         RaftLog log = raft.log();
         if (raft.transferTarget() != 0) {
-            add(words, "hands leadership to " + raft.transferTarget());
+            add(words, "transferring leadership to replica " + raft.transferTarget());
         }
         if (log.commit() < log.lastIndex()) {
-            add(words, "waits for a quorum: " + pointers(log));
+            add(words, "waiting for a quorum: " + pointers(log));
         }
         Replicas replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {
@@ -47,12 +47,12 @@ final class Status {
     private static void addProgress(StringBuilder words, Raft raft, Progress progress, long nowNs) {
         long silentNs = nowNs - progress.heardAtNs();
         if (silentNs >= raft.config().electionTimeoutNs()) {
-            add(words, "replica " + progress.id() + " is silent for " + silentNs / NANOS_PER_MS + " ms");
+            add(words, "replica " + progress.id() + " has not responded for " + silentNs / NANOS_PER_MS + " ms");
         }
         if (progress.state() == Progress.State.SNAPSHOT) {
             add(
                     words,
-                    "replica " + progress.id() + " needs a snapshot: it has " + progress.match()
+                    "replica " + progress.id() + " needs a snapshot: its match index is " + progress.match()
                             + ", the log begins at " + raft.log().firstIndex());
         } else if (progress.state() != Progress.State.REPLICATE) {
             add(words, "replica " + progress.describe());

@@ -1,5 +1,6 @@
 /**
- * The Raft protocol of one replica, pure: inputs in, an Update out. No thread, lock, clock, file, logger or randomness of its own.
+ * The Raft protocol for one replica, as a deterministic component that turns inputs into an {@code Update}. It has no
+ * threads, locks, clock, files, logger or random source of its own.
  */
 @NullMarked
 package io.flotilla.raft;

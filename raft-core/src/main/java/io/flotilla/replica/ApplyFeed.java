@@ -200,7 +200,8 @@ final class ApplyFeed {
         }
         if (blocks.isEmpty()) {
             replica.fail(
-                    "entry " + low + " is needed for replay and not in the log, which begins at " + raft.firstIndex(),
+                    "entry " + low + " is needed for replay but is not in the log, which begins at "
+                            + raft.firstIndex(),
                     null);
             return;
         }

@@ -170,7 +170,7 @@ final class PendingChange {
         List<String> oldVoters = new ArrayList<>();
         current.members().forEach((id, member) -> {
             if (member.role() != member.target()) {
-                pending.add("host " + member.hostId() + " is " + member.role().words() + " and is to be "
+                pending.add("host " + member.hostId() + " is " + member.role().words() + " with target role "
                         + member.target().words());
             }
             if (member.target() == MemberRole.VOTER) {

@@ -105,7 +105,7 @@ final class PendingRequests {
 
     void add(ReadyRequest request) {
         if (awaitingReady.size() >= MAX_AWAITING_READY) {
-            services.fail(request, tooMany("callers that wait until it is ready", MAX_AWAITING_READY));
+            services.fail(request, tooMany("pending ready calls", MAX_AWAITING_READY));
             return;
         }
         awaitingReady.add(request);
@@ -128,10 +128,10 @@ final class PendingRequests {
             services.fail(
                     request,
                     new FlotillaException.InvalidRequest(
-                            "replica " + request.target() + " is no voter of group " + key.groupId() + "; voters are "
-                                    + raft.membership().voters()));
+                            "replica " + request.target() + " is not a voter of group " + key.groupId()
+                                    + "; voters are " + raft.membership().voters()));
         } else if (transfer != null) {
-            services.fail(request, new FlotillaException.Busy("a leadership transfer of " + key + " is under way"));
+            services.fail(request, new FlotillaException.Busy("a leadership transfer of " + key + " is in progress"));
         } else {
             transfer = request;
             raft.step(new LocalInput.Transfer(request.target()), nowNs);
@@ -382,14 +382,14 @@ final class PendingRequests {
     }
 
     private FlotillaException tooMany(String what, int limit) {
-        return new FlotillaException.Busy(key + " has " + limit + " " + what + " already, which is the limit");
+        return new FlotillaException.Busy(key + " already has " + limit + " " + what + ", which is the limit");
     }
 
     private FlotillaException late(Outcome outcome) {
-        return new FlotillaException.DeadlineExceeded(outcome, key + " no result by the deadline");
+        return new FlotillaException.DeadlineExceeded(outcome, key + " request had no result before the deadline");
     }
 
     private FlotillaException unavailable(String reason, @Nullable Throwable cause) {
-        return new FlotillaException.Unavailable(Outcome.UNKNOWN, key + " takes no part: " + reason, cause);
+        return new FlotillaException.Unavailable(Outcome.UNKNOWN, key + " is disabled: " + reason, cause);
     }
 }

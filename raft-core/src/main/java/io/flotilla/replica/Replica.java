@@ -337,8 +337,9 @@ public final class Replica {
         }
         if (update.leftByRepair) {
             fail(
-                    "its group was repaired on another host and goes on without it; its log is kept, and may hold what"
-                            + " the group has lost; to be a member again, discard it (StoppedHost.discard) and join",
+                    "the group was repaired on another host and continues without this replica; its log is "
+                            + "kept and may hold entries that the group has lost; to rejoin, discard the replica "
+                            + "(StoppedHost.discard) and join",
                     null);
         } else if (update.removed) {
             requests.onRemoved();
@@ -438,7 +439,7 @@ public final class Replica {
         status.publishFailure(reason);
         requests.failAll(reason, cause);
         handle.machine().stopSaving();
-        snapshots.failAll(new FlotillaException.Unavailable(Outcome.UNKNOWN, key + " takes no part: " + reason, cause));
+        snapshots.failAll(new FlotillaException.Unavailable(Outcome.UNKNOWN, key + " is disabled: " + reason, cause));
         services.onLeadership(this);
     }
 

@@ -128,7 +128,7 @@ public final class ReplicaHandle {
                 : "all groups of this host together have " + memory.lentBytes() + ", and the limit of the host is "
                         + memory.limitBytes();
         return new FlotillaException.Busy(
-                "group " + config.groupId() + " has " + used + " bytes of proposals under way; " + reached);
+                "group " + config.groupId() + " has " + used + " bytes of proposals in flight; " + reached);
     }
 
     /** The error for a lookup that threw {@code cause}. */
@@ -208,7 +208,7 @@ public final class ReplicaHandle {
 
     /** The group has removed the replica: it takes no part ever again. By the step worker alone. */
     void publishRemoval() {
-        publishRole(ReplicaStatus.REMOVED, "removed from its group; to be a member again it has to join");
+        publishRole(ReplicaStatus.REMOVED, "removed from its group; it must rejoin to become a member again");
     }
 
     /** True if the group has removed the replica. */

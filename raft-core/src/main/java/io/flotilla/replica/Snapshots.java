@@ -105,7 +105,7 @@ final class Snapshots {
             services.fail(
                     request,
                     new FlotillaException.Busy(
-                            replica.key() + " has " + MAX_CALLERS + " callers that wait for a snapshot already"));
+                            replica.key() + " already has " + MAX_CALLERS + " pending snapshot calls"));
         } else {
             callers.add(request);
         }
@@ -129,7 +129,7 @@ final class Snapshots {
                 services.fail(
                         request,
                         new FlotillaException.DeadlineExceeded(
-                                outcome, replica.key() + " has no new snapshot by the deadline"));
+                                outcome, replica.key() + " snapshot did not finish before the deadline"));
             }
             return over;
         });
@@ -276,7 +276,7 @@ final class Snapshots {
         if (!(failure instanceof SnapshotStorageException
                 || failure instanceof SnapshotAbortedException
                 || failure instanceof StorageFullException)) {
-            String reason = "state machine failed while it was saved at index "
+            String reason = "state machine failed while taking a snapshot at index "
                     + task.header().index() + ": " + failure;
             fail(task.callers, new FlotillaException.Unavailable(Outcome.NOT_APPLIED, reason, failure));
             replica.fail(reason, failure);
@@ -284,11 +284,11 @@ final class Snapshots {
         }
         notBeforeNs = nowNs + (RETRY_NS << Math.min(failures, MAX_DOUBLINGS));
         failures++;
-        LOG.warn("{} gives up a snapshot and keeps its log: {}", replica.key(), failure.getMessage());
+        LOG.warn("{} snapshot failed; the log is not compacted: {}", replica.key(), failure.getMessage());
         fail(
                 task.callers,
                 new FlotillaException.SnapshotFailed(
-                        replica.key() + " has no new snapshot: " + failure.getMessage(), failure));
+                        replica.key() + " snapshot failed: " + failure.getMessage(), failure));
     }
 
     /** The file is on record. */

@@ -1,5 +1,6 @@
 /**
- * One replica at run time: inputs go to the protocol, its Update becomes messages, writes, apply work and answers. Next on a newcomer's path: {@code io.flotilla.raft.RaftNode}.
+ * A running replica: passes inputs to the protocol ({@code io.flotilla.raft.RaftNode}) and turns each {@code Update}
+ * into messages, log writes, apply tasks and responses.
  */
 @NullMarked
 package io.flotilla.replica;

@@ -21,7 +21,7 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
      */
     public final void answer(@Nullable T value) {
         if (answered) {
-            throw new IllegalStateException("a second result for one request: " + value);
+            throw new IllegalStateException("request completed twice: " + value);
         }
         answered = true;
         complete(value);

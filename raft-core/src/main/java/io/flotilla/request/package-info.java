@@ -1,5 +1,6 @@
 /**
- * What callers wait on: one object per request, a future that is settled once, by whoever comes first (apply, deadline, loss of leadership, stop).
+ * Client requests. Each is a single object that is also its future, completed once by the first of apply, timeout,
+ * leadership loss or shutdown.
  */
 @NullMarked
 package io.flotilla.request;

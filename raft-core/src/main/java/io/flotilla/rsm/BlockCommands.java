@@ -167,7 +167,7 @@ final class BlockCommands implements CommandBatch, Command {
         byte kind = block.kind();
         if (!EntryKind.isKnown(kind)) {
             throw new IllegalStateException(block + " holds entries of kind " + kind
-                    + ", which this release does not know: run the release that its leader runs");
+                    + ", which this release does not support; upgrade to the leader's release");
         }
         return kind == EntryKind.COMMAND;
     }

@@ -1,6 +1,4 @@
-/**
- * Committed blocks become calls of the user's state machine, and results of callers.
- */
+/** Applies committed entry blocks to the user's state machine and collects the results for callers. */
 @NullMarked
 package io.flotilla.rsm;
 

@@ -44,8 +44,8 @@ public final class IncomingSnapshot {
     public void add(byte[] part) throws IOException {
         try {
             if (part.length == 0 || part.length > length - received) {
-                throw new CorruptSnapshotException("a part of " + part.length + " bytes cannot follow " + received
-                        + " of " + length + " that were announced");
+                throw new CorruptSnapshotException("a chunk of " + part.length + " bytes does not fit at offset "
+                        + received + " of a snapshot of " + length + " bytes");
             }
             NewFile target = file;
             if (target == null) {

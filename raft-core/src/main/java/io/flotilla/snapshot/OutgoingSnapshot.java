@@ -38,7 +38,7 @@ public final class OutgoingSnapshot {
 
     private StoredFile opened() throws IOException {
         if (closed) {
-            throw new IOException("snapshot " + name + " is not sent any more");
+            throw new IOException("snapshot " + name + " is no longer being sent");
         }
         StoredFile found = file;
         if (found == null) {

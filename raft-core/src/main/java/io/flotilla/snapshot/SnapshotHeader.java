@@ -80,7 +80,7 @@ public record SnapshotHeader(
         boolean ordered = commandIndex >= 0 && commandIndex <= index && membershipIndex <= index;
         if (index < 1 || term < 1 || !ordered || sessions != 0) {
             throw new CorruptSnapshotException("index " + index + " t" + term + ", last command " + commandIndex
-                    + ", membership of " + membershipIndex + ", sessions " + sessions + " do not agree");
+                    + ", membership of " + membershipIndex + ", sessions " + sessions + " are inconsistent");
         }
         try {
             MembershipEntry entry =

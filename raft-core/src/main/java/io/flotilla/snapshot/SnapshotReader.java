@@ -33,7 +33,7 @@ public final class SnapshotReader {
         this.file = file;
         byte[] magic = bytes(SnapshotWriter.MAGIC.length);
         if (!Arrays.equals(magic, SnapshotWriter.MAGIC)) {
-            throw new CorruptSnapshotException("the file does not begin as a snapshot does");
+            throw new CorruptSnapshotException("the file is not a snapshot: wrong magic number");
         }
         int version = number();
         if (version != SnapshotWriter.VERSION) {
@@ -67,8 +67,8 @@ public final class SnapshotReader {
         int sum = footer.getInt();
         if (length != body || sum != (int) crc.getValue()) {
             throw new CorruptSnapshotException(
-                    "the snapshot says " + length + " bytes with sum " + Integer.toHexString(sum) + ", found " + body
-                            + " with " + Integer.toHexString((int) crc.getValue()));
+                    "the snapshot declares " + length + " bytes with checksum " + Integer.toHexString(sum) + ", found "
+                            + body + " with " + Integer.toHexString((int) crc.getValue()));
         }
         position = stateStart;
         checksum = crc.getValue();
@@ -109,7 +109,7 @@ public final class SnapshotReader {
         List<SnapshotFile> files = new ArrayList<>();
         for (byte[] head = block(); head != null; head = block()) {
             if (head.length < Long.BYTES) {
-                throw new CorruptSnapshotException("an added file has no number");
+                throw new CorruptSnapshotException("an added file has no id");
             }
             long id = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN).getLong();
             Files.createDirectories(directory);
@@ -149,7 +149,7 @@ public final class SnapshotReader {
         CRC32C crc = new CRC32C();
         crc.update(block, 0, length);
         if (sum != (int) crc.getValue()) {
-            throw new CorruptSnapshotException("the block at byte " + start + " has sum "
+            throw new CorruptSnapshotException("the block at byte " + start + " has checksum "
                     + Integer.toHexString((int) crc.getValue()) + ", expected " + Integer.toHexString(sum));
         }
         return block;
@@ -187,7 +187,7 @@ public final class SnapshotReader {
     }
 
     private static CorruptSnapshotException cutOff(long at) {
-        return new CorruptSnapshotException("the snapshot is cut off at byte " + at);
+        return new CorruptSnapshotException("the snapshot is truncated at byte " + at);
     }
 
     /** The blocks of one section as a stream. */

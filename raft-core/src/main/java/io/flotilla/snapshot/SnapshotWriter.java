@@ -95,10 +95,10 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
         }
         if (metadata.length > MAX_BLOCK_BYTES - Long.BYTES) {
             throw new IllegalArgumentException("metadata of file " + fileId + " has " + metadata.length
-                    + " bytes, at most " + (MAX_BLOCK_BYTES - Long.BYTES) + " are possible");
+                    + " bytes, at most " + (MAX_BLOCK_BYTES - Long.BYTES) + " are allowed");
         }
         if (files.containsKey(fileId)) {
-            throw new IllegalArgumentException("file " + fileId + " was added to this snapshot already");
+            throw new IllegalArgumentException("file " + fileId + " was already added to this snapshot");
         }
         try {
             files.put(fileId, new AddedFile(Files.newInputStream(file), metadata.clone()));

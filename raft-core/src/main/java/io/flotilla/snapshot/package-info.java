@@ -1,6 +1,7 @@
 /**
- * Snapshots as files: one file holds the state of a machine at one index, the membership in force there and whatever files the machine added. {@link
- * io.flotilla.snapshot.SnapshotWriter} draws the format. Pure but for the {@link io.flotilla.spi.SnapshotStorage} that it is given.
+ * Snapshot files. Each holds a state machine's state at one index, the membership at that index, and any files that the
+ * state machine added. {@link io.flotilla.snapshot.SnapshotWriter} documents the format. Snapshots are stored through
+ * the given {@link io.flotilla.spi.SnapshotStorage}.
  */
 @NullMarked
 package io.flotilla.snapshot;

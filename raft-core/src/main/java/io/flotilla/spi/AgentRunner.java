@@ -7,18 +7,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Runs agents. In production each has a thread of its own that parks when idle, or is hosted by a transport's event
- * loop; a simulation runs all of them in one thread.
+ * Runs agents, the engine's event loops. In production, an agent runs on a dedicated thread that parks when idle, or on
+ * the transport's event loop. A simulation runs all agents on one thread.
  */
 public interface AgentRunner {
     /**
      * Starts an agent. Its {@code onStart}, {@code doWork} and {@code onClose} are called by one thread at a time.
      *
-     * @param onFailure told once if {@code doWork} throws; the agent runs no more and is closed
+     * @param onFailure called once if {@code doWork} throws; the agent is then stopped and closed
      */
     Running start(EngineAgent agent, FailureListener onFailure);
 
-    /** Waits until {@code future} is done, while agents run; false if it is not within {@code timeoutMs}, or the thread is interrupted (the flag stays). */
+    /**
+     * Waits for {@code future} while agents keep running. Returns false after {@code timeoutMs}, or if the thread is
+     * interrupted; the interrupt flag stays set.
+     */
     default boolean await(CompletableFuture<?> future, long timeoutMs) {
         try {
             future.get(timeoutMs, TimeUnit.MILLISECONDS);
@@ -32,7 +35,7 @@ public interface AgentRunner {
         return future.isDone();
     }
 
-    /** Told that an agent died. Called on the agent's thread. */
+    /** Notified, on the agent's thread, when an agent fails. */
     @FunctionalInterface
     interface FailureListener {
         void onFailure(EngineAgent agent, Throwable cause);
@@ -40,10 +43,13 @@ public interface AgentRunner {
 
     /** A started agent. Thread safe. */
     interface Running {
-        /** Lets the agent run soon, at least once after this call. Cheap when it is already running. */
+        /** Schedules the agent to run at least once after this call. Cheap if it is already running. */
         void wake();
 
-        /** Stops the agent after its present turn, calls its {@code onClose}, and waits at most {@code timeoutMs} for that; false if it did not end. */
+        /**
+         * Stops the agent after its current iteration and calls its {@code onClose}. Returns false if that does not
+         * finish within {@code timeoutMs}.
+         */
         boolean stop(long timeoutMs);
     }
 }

@@ -1,8 +1,8 @@
 package io.flotilla.spi;
 
-/** A peer sent bytes that are not what they should be. Costs that peer its connection and nobody anything else. */
+/** A peer sent a malformed frame. Its connection is closed; other peers are not affected. */
 public final class BadFrameException extends Exception {
-    /** @param message what was found, what was expected */
+    /** @param message the actual and expected values */
     public BadFrameException(String message) {
         super(message, null, false, false); // no stack trace: a peer decides how often this is made
     }

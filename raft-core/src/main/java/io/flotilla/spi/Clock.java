@@ -1,6 +1,6 @@
 package io.flotilla.spi;
 
-/** Time, injected: no part of the engine reads a clock of its own. */
+/** The engine's only source of time. Injectable for tests and simulation. */
 public interface Clock {
     /** Monotonic time in nanoseconds from an arbitrary origin. Thread safe. */
     long nanoTime();

@@ -3,20 +3,20 @@ package io.flotilla.spi;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Keeps a host's directory to one host at a time. */
+/** Ensures that only one host at a time uses a data directory. */
 @FunctionalInterface
 public interface DirectoryGuard {
     /**
-     * Claims the directory, making it if needed.
+     * Locks the directory, creating it if needed.
      *
-     * @throws io.flotilla.FlotillaException.BadDirectory if another host has it or it cannot be used
+     * @throws io.flotilla.FlotillaException.BadDirectory if it is locked by another host or unusable
      */
     Guarded guard(Path directory);
 
-    /** A claimed directory. */
+    /** A locked directory. */
     @FunctionalInterface
     interface Guarded {
-        /** Gives the directory back. */
+        /** Releases the lock. */
         void release() throws IOException;
     }
 }

@@ -3,11 +3,14 @@ package io.flotilla.spi;
 import org.agrona.concurrent.Agent;
 
 /**
- * An agent that says when it wants to run next. {@code doWork} does a bounded amount and answers how much; 0 means that
- * nothing is left until it is woken or {@link #nextDeadlineNs} comes.
+ * An agent that schedules its next run. {@code doWork} does a bounded amount of work and returns the amount; 0 means
+ * that the agent is idle until it is woken or {@link #nextDeadlineNs} is reached.
  */
 public interface EngineAgent extends Agent {
-    /** When {@code doWork} must run even if nobody wakes it, by {@link Clock#nanoTime}; {@code Long.MAX_VALUE} for never. */
+    /**
+     * Returns the {@link Clock#nanoTime} at which {@code doWork} must run even without a wake-up;
+     * {@code Long.MAX_VALUE} for never.
+     */
     default long nextDeadlineNs() {
         return Long.MAX_VALUE;
     }

@@ -3,8 +3,8 @@ package io.flotilla.spi;
 import java.util.Arrays;
 
 /**
- * The bytes of one frame in pieces, so that large blocks are not copied into it. Reused by its owner after each send; not
- * thread safe.
+ * A frame as a list of byte ranges, which avoids copying large blocks. Its owner reuses it after each send. Not thread
+ * safe.
  */
 public final class FrameParts {
     private static final int INITIAL_PARTS = 8;
@@ -16,7 +16,7 @@ public final class FrameParts {
     private int totalLength;
     private boolean control;
 
-    /** Starts a frame; control frames overtake queued data. */
+    /** Starts a new frame. Control frames are sent ahead of queued data frames. */
     public void reset(boolean isControl) {
         Arrays.fill(arrays, 0, count, null);
         count = 0;
@@ -24,7 +24,7 @@ public final class FrameParts {
         control = isControl;
     }
 
-    /** Adds bytes behind what is there; they must not change until the frame was sent. */
+    /** Appends a byte range, which must not be modified until the frame is sent. */
     public void add(byte[] array, int offset, int length) {
         if (count == arrays.length) {
             arrays = Arrays.copyOf(arrays, count * 2);

@@ -1,8 +1,8 @@
 package io.flotilla.spi;
 
-/** The other side of a connection is not who may be talked to. */
+/** A peer's handshake was rejected. */
 public final class HandshakeRefusedException extends Exception {
-    /** Why. The code goes over the wire. */
+    /** The reason for the rejection. Its code is sent to the peer. */
     public enum Reason {
         MALFORMED(1),
         VERSION(2),
@@ -25,7 +25,7 @@ public final class HandshakeRefusedException extends Exception {
 
     private final Reason reason;
 
-    /** @param message names both sides' values */
+    /** @param message includes the local and the remote values */
     public HandshakeRefusedException(Reason reason, String message) {
         super(message, null, false, false);
         this.reason = reason;

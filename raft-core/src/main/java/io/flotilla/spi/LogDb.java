@@ -7,61 +7,66 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One store partition: durable logs of many groups behind one fsync.
+ * A log store partition: the durable logs of many groups, which share each fsync.
  *
- * <p>Threads: {@link #save} is called by the one log writer that owns the store; {@link #read} by
- * log readers, beside it; {@link #recovered} and {@link #records} before the first save. All may block. Buffers that go in are read before the call returns and not
- * kept; blocks that come out belong to the caller.
+ * <p>Threading: only the store's log writer calls {@link #save}. Log readers call {@link #read} concurrently with it.
+ * {@link #recovered} and {@link #records} are called before the first save. All methods may block. Input buffers are
+ * not retained after a call returns, and returned blocks belong to the caller.
  *
- * <p>Every implementation passes {@code LogDbContract} of raft-core's test-jar.
+ * <p>Implementations must pass {@code LogDbContract} from raft-core's test-jar.
  */
 public interface LogDb extends AutoCloseable {
-    /** Name and version of the layout, recorded by the directory so that a foreign one is refused. */
+    /**
+     * Returns the name and version of the storage format. The directory records it, so that other formats are rejected.
+     */
     String layout();
 
     /**
-     * The replicas that have anything in this store, as they were at opening, by group and replica. All of it is durable: what an earlier process wrote and
-     * did not flush is flushed before anybody is told of it.
+     * Returns the state of every stored replica at open time, ordered by group and replica. All of it must be durable:
+     * unsynced writes of an earlier process are synced before they are returned.
      */
     List<RecoveredLog> recovered();
 
-    /** The small records at opening, by key. */
+    /** Returns the metadata records at open time, by key. */
     SortedMap<String, byte[]> records();
 
     /**
-     * Makes everything in the batch durable, atomically. When it returns normally all of it survives a crash; when it throws,
-     * either nothing of it is there, or the store is fenced.
+     * Writes the batch atomically and durably. After a normal return, the whole batch survives a crash. After an
+     * exception, either nothing was written or the store is fenced.
      *
-     * @throws StoreFullException nothing of the batch was written and the store is as before: make space and save again
-     * @throws LogDbException the store is fenced: its state on disk is unknown and it refuses every later call
+     * @throws StoreFullException if there is no space; the store is unchanged, so free space and retry
+     * @throws LogDbException if the store is fenced: its state on disk is unknown, and it rejects all later calls
      */
     void save(WriteBatch batch) throws LogDbException;
 
     /**
-     * Reads entries {@code [low, high)} as stored blocks. The first block contains {@code low} (and may begin before it), blocks are consecutive, the last
-     * may end after {@code high}. At least one block, then as many as fit {@code maxBytes}.
+     * Reads entries {@code [low, high)} as consecutive stored blocks. The first block contains {@code low} and may
+     * start before it; the last may end after {@code high}. Returns at least one block, and more while they fit in
+     * {@code maxBytes}.
      *
-     * @return empty if {@code low} is not (any longer) in the log
-     * @throws LogDbException with {@link LogDbException.Reason#CORRUPT} naming group, index and what was expected
+     * @return the blocks; empty if {@code low} is not in the log
+     * @throws LogDbException with {@link LogDbException.Reason#CORRUPT}, giving the group, index and expected value
      */
     List<EntryBlock> read(ReplicaKey key, long low, long high, int maxBytes) throws LogDbException;
 
     /**
-     * What {@link #recovered} and {@link #records} would say of one replica if the store were opened now, so that one that failed can begin anew. Any thread, beside saves of other
-     * replicas; nothing of this one is being saved.
+     * Reloads one replica, as {@link #recovered} and {@link #records} would return it if the store were opened now, so
+     * that a failed replica can restart. Called from any thread, concurrently with saves of other replicas but not of
+     * this one.
      *
-     * @param recordKeys of the small records that are wanted
-     * @return null if the store can tell that only when it is opened, as by default: the replica then starts again when its host is opened
-     * @throws LogDbException the store is fenced or closed, or a record is {@link LogDbException.Reason#CORRUPT}
+     * @param recordKeys the keys of the metadata records to return
+     * @return null if the store does not support this (the default); the replica can then restart only after its host
+     *     is reopened
+     * @throws LogDbException if the store is fenced or closed, or a record is {@link LogDbException.Reason#CORRUPT}
      */
     default @Nullable StoredReplica recover(ReplicaKey key, List<String> recordKeys) throws LogDbException {
         return null;
     }
 
-    /** Figures of the store, for status and metrics. Any thread. */
+    /** Returns statistics for status and metrics. Thread safe. */
     StoreInfo info();
 
-    /** Closes the store. What was saved stays. */
+    /** Closes the store. Saved data is kept. */
     @Override
     void close() throws LogDbException;
 }

@@ -2,19 +2,19 @@ package io.flotilla.spi;
 
 import org.jspecify.annotations.Nullable;
 
-/** The log store could not do what it was asked. */
+/** A log store operation failed. */
 public sealed class LogDbException extends Exception permits StoreFullException {
-    /** What went wrong. */
+    /** The kind of failure. */
     public enum Reason {
-        /** Map or disk is full; nothing was written. */
+        /** The memory map or the disk is full; nothing was written. */
         FULL,
         /** A write, flush or commit failed: the store is fenced and refuses every later call. */
         FENCED,
-        /** Stored bytes are not what was saved. */
+        /** Stored data is corrupt. */
         CORRUPT,
-        /** The directory belongs to something else, or to a newer version. */
+        /** The directory has a foreign or newer format. */
         FOREIGN,
-        /** The directory cannot be opened as asked: locked, read-only, not a directory. */
+        /** The directory cannot be opened: it is locked, read-only or not a directory. */
         UNUSABLE,
         /** The store is closed. */
         CLOSED
@@ -22,7 +22,7 @@ public sealed class LogDbException extends Exception permits StoreFullException 
 
     private final Reason reason;
 
-    /** @param message ids, indexes, file, what was expected, what to do */
+    /** @param message gives the ids, indexes, file, expected value and remedy */
     public LogDbException(Reason reason, String message, @Nullable Throwable cause) {
         super(message, cause);
         this.reason = reason;

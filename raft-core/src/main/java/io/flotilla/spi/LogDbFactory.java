@@ -5,9 +5,10 @@ import java.nio.file.Path;
 /** Opens log stores. */
 public interface LogDbFactory {
     /**
-     * Opens the store in {@code directory}, making it when it is not there. Blocks. The caller holds the lock of the host's directory.
+     * Opens the store in {@code directory}, creating it if needed. Blocks. The caller holds the lock on the host's data
+     * directory.
      *
-     * @throws LogDbException FOREIGN, UNUSABLE or CORRUPT, in words that say what to do
+     * @throws LogDbException with reason FOREIGN, UNUSABLE or CORRUPT, and a message that gives the remedy
      */
     LogDb open(Path directory) throws LogDbException;
 }

@@ -1,11 +1,11 @@
 package io.flotilla.spi;
 
-/** Randomness, injected. Owned by one thread unless an implementation says otherwise. */
+/** An injectable source of random numbers. Not thread safe unless the implementation says so. */
 public interface RandomSource {
-    /** A random number of all 64 bits. */
+    /** Returns 64 random bits. */
     long nextLong();
 
-    /** A number in {@code [0, bound)}; bound at least 1. */
+    /** Returns a random number in {@code [0, bound)}; {@code bound} must be at least 1. */
     default int nextInt(int bound) {
         return (int) Math.floorMod(nextLong() >>> 1, (long) bound);
     }

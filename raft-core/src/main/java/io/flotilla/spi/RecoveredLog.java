@@ -5,12 +5,12 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 
 /**
- * What a store holds of one replica when it is opened.
+ * The stored state of one replica when the store is opened.
  *
  * @param key the replica
- * @param groupUid of its last write
- * @param hardState term and vote last saved, with the newest commit hint of any write
- * @param terms the terms of the log; its first and last index are the log's
- * @param lastWriteId the highest writeId saved; 0 for none
+ * @param groupUid the groupUid of its last write
+ * @param hardState the last saved term and vote, with the latest commit hint of any write
+ * @param terms the log's terms, and its first and last index
+ * @param lastWriteId the highest saved writeId; 0 for none
  */
 public record RecoveredLog(ReplicaKey key, long groupUid, HardState hardState, TermRuns terms, long lastWriteId) {}

@@ -6,26 +6,30 @@ import java.io.OutputStream;
 import java.util.List;
 
 /**
- * Where a host keeps snapshots: whole files that never change, under names that the engine gives. Any thread; every call may block.
+ * Stores a host's snapshots as immutable files, named by the engine. Thread safe; every call may block.
  *
- * <p>A file is there whole or not at all: what was being written when the process ended is gone when the storage is opened again.
+ * <p>File creation is atomic: files that were incomplete when the process exited are gone when the storage is reopened.
  */
 public interface SnapshotStorage {
     /** Names of all files, ascending. */
     List<String> names() throws IOException;
 
-    /** Begins a file; {@link NewFile#commit} makes it appear under {@code name}, in the place of an older one. */
+    /** Starts writing a file. {@link NewFile#commit} publishes it under {@code name}, replacing any existing file. */
     NewFile create(String name) throws IOException;
 
-    /** Opens a file for reading. @throws java.io.FileNotFoundException if there is none of this name */
+    /**
+     * Opens a file for reading.
+     *
+     * @throws java.io.FileNotFoundException if it does not exist
+     */
     StoredFile open(String name) throws IOException;
 
-    /** Deletes a file; nothing happens if there is none. One that is open stays readable until it is closed. */
+    /** Deletes a file if it exists. An open file stays readable until it is closed. */
     void delete(String name) throws IOException;
 
     /** A file that is being written. Closing it without {@link #commit} leaves nothing behind. */
     abstract class NewFile extends OutputStream {
-        /** Makes the file durable under its name. Returns when it survives a power failure. */
+        /** Publishes the file under its name. Once this returns, the file survives a power failure. */
         public abstract void commit() throws IOException;
     }
 

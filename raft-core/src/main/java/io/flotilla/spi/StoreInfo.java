@@ -1,11 +1,11 @@
 package io.flotilla.spi;
 
 /**
- * Figures of a store.
+ * Log store statistics.
  *
- * @param commits synchronous commits since opening
- * @param syncs flushes to the device that those needed (a lower bound where the store cannot see them)
- * @param fileBytes size on disk
- * @param liveBytes bytes that are still needed
+ * @param commits synchronous commits since the store was opened
+ * @param syncs device flushes for those commits; a lower bound if the store cannot observe them all
+ * @param fileBytes the size on disk
+ * @param liveBytes the bytes that are still needed
  */
 public record StoreInfo(long commits, long syncs, long fileBytes, long liveBytes) {}

@@ -4,9 +4,9 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store that is open holds of one replica.
+ * The state of one replica, reloaded from an open store.
  *
- * @param log null if it has none
- * @param records those small records that were asked for and exist, by key
+ * @param log the replica's log; null if it has none
+ * @param records the requested metadata records that exist, by key
  */
 public record StoredReplica(@Nullable RecoveredLog log, SortedMap<String, byte[]> records) {}

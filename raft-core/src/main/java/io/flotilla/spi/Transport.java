@@ -6,22 +6,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries frames between hosts: one ordered connection per direction and pair. It knows bytes and hosts; what frames mean is
- * the codec's. Delivery is at most once; what cannot be queued is dropped at once, and the listener is told when a host
- * becomes unreachable. Every implementation passes {@code TransportContract} of raft-core's test-jar.
+ * Carries opaque frames between hosts, over one ordered connection per direction for each pair of hosts. Delivery is at
+ * most once. Frames that cannot be queued are dropped immediately, and the listener is notified when a host becomes
+ * unreachable. Implementations must pass {@code TransportContract} from raft-core's test-jar.
  */
 public interface Transport extends AutoCloseable {
-    /** Begins to listen and to connect. Called once, before any send. @throws TransportException if the address cannot be bound */
+    /**
+     * Starts listening and connecting. Called once, before any send.
+     *
+     * @throws TransportException if the address cannot be bound
+     */
     void start(TransportListener listener) throws TransportException;
 
-    /** The address book: where to reach each host. Replaces the former one; connections to changed addresses are made anew. Any thread. */
+    /** Replaces the peer addresses, and reconnects to hosts whose address changed. Thread safe. */
     void setAddresses(Map<String, String> hostIdToAddress);
 
     /**
-     * As {@link #setAddresses}, with every address at which a host may be, the likeliest first and at least one: each is tried until one leads to the host. A connection stays
-     * while its address is among them. A transport that does not override this uses the first ones alone. Any thread; does not block.
+     * As {@link #setAddresses}, with one or more candidate addresses per host, tried in order until one reaches the
+     * host. A connection is kept while its address is a candidate. The default implementation uses only each host's
+     * first address. Thread safe; does not block.
      *
-     * @throws IllegalArgumentException once started, as {@link #setAddresses}
+     * @throws IllegalArgumentException if the transport is started and rejects an address, as in {@link #setAddresses}
      */
     default void setAllAddresses(Map<String, List<String>> hostIdToAddresses) {
         Map<String, String> first = new TreeMap<>();
@@ -29,47 +34,56 @@ public interface Transport extends AutoCloseable {
         setAddresses(first);
     }
 
-    /** Why this transport may never connect to {@code address}, in words; null if it may try. Any thread; does not block. */
+    /**
+     * Returns why this transport must not connect to {@code address}, or null if it may. Thread safe; does not block.
+     */
     default @Nullable String refusal(String address) {
         return null;
     }
 
     /**
-     * Queues one frame, encoded as {@code FrameCodec} says. The bytes are copied before the call returns. Any thread; never blocks.
+     * Queues one frame in the {@code FrameCodec} format. The bytes are copied before the call returns. Thread safe;
+     * does not block.
      *
-     * @return false if the frame was dropped: unknown host, not connected, or the queue is full
+     * @return false if the frame was dropped because the host is unknown or not connected, or the queue is full
      */
     boolean send(String hostId, FrameParts frame);
 
-    /** Sends what was queued since the last flush. Any thread; frames without a flush may wait for ever. */
+    /** Sends the frames queued since the last flush. Without a flush, they may never be sent. Thread safe. */
     void flush();
 
-    /** Runs agents on the transport's own event loop, which saves a hop per message; null if there is none. */
+    /**
+     * Returns a runner for agents on the transport's event loop, which saves a thread handoff per message; null if
+     * there is none.
+     */
     @Nullable
     AgentRunner eventLoopRunner();
 
-    /** The address that is really listened on (a configured port 0 becomes a real one). After {@link #start}. */
+    /** Returns the bound address, with the actual port if 0 was configured. Valid after {@link #start}. */
     String localAddress();
 
-    /** Figures by host, for status and metrics. */
+    /** Returns connection statistics by host id, for status and metrics. */
     Map<String, ConnectionInfo> connections();
 
-    /** What an operator has to do in time, in words, such as to renew a certificate; empty if nothing. Any thread; does not block. */
+    /**
+     * Returns warnings about future problems, such as an expiring certificate; empty if there are none. Thread safe;
+     * does not block.
+     */
     default List<String> warnings() {
         return List.of();
     }
 
-    /** Stops listening, closes every connection; bounded in time. */
+    /** Stops listening and closes all connections, in bounded time. */
     @Override
     void close();
 
     /**
-     * State of the outbound connection to one host.
+     * The state of the outbound connection to one host.
      *
      * @param connected true after the handshake
-     * @param framesSent frames handed to the network since start
-     * @param framesDropped frames refused by {@link #send}
-     * @param lastProblem why it is not connected, in words; empty when it is
+     * @param framesSent frames passed to the network since the start
+     * @param framesDropped frames rejected by {@link #send}
+     * @param lastProblem the reason why the host is not connected; empty while it is connected
      */
     record ConnectionInfo(boolean connected, long framesSent, long framesDropped, String lastProblem) {}
 }

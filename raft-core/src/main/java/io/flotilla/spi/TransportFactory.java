@@ -1,15 +1,15 @@
 package io.flotilla.spi;
 
-/** Makes the transport of one host. */
+/** Creates a host's transport. */
 public interface TransportFactory {
     /**
-     * Makes a transport that will listen on {@code listenAddress}; nothing is bound before {@link Transport#start}.
+     * Creates a transport. It does not bind {@code listenAddress} until {@link Transport#start}.
      *
-     * @param deployment name of the deployment, which certificates must carry
-     * @param hostId name of this host, which certificates must carry
-     * @param listenAddress {@code host:port}, port 0 for any
-     * @param clock for back-off and deadlines
-     * @throws TransportException if settings contradict one another or files are unusable
+     * @param deployment the deployment name, which certificates must carry
+     * @param hostId this host's id, which its certificate must carry
+     * @param listenAddress {@code host:port}; port 0 selects a free port
+     * @param clock the clock for backoff and deadlines
+     * @throws TransportException if settings conflict or files are unusable
      */
     Transport create(String deployment, String hostId, String listenAddress, Clock clock) throws TransportException;
 }

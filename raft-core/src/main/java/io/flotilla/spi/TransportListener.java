@@ -3,18 +3,21 @@ package io.flotilla.spi;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** What the transport tells the engine. Called on the transport's threads, never two at once for one host; must not block. */
+/**
+ * Callbacks from the transport to the engine. They run on the transport's threads, never concurrently for the same
+ * host, and must not block.
+ */
 public interface TransportListener {
-    /** The handshake frame that this host opens a connection to {@code hostId} with, encoded. */
+    /** Returns this host's encoded handshake frame for a connection to {@code hostId}. */
     byte[] handshake(String hostId);
 
     /**
-     * Judges a received handshake frame, at either end of a connection.
+     * Validates a received handshake frame, at either end of a connection.
      *
-     * @param expectedHostId who was dialled; null at the accepting end
-     * @param certifiedHostId host id that the peer's certificate carries; null without TLS
+     * @param expectedHostId the host that was dialled; null at the accepting end
+     * @param certifiedHostId the host id in the peer's certificate; null without TLS
      * @return the peer's host id, under which its frames will be delivered
-     * @throws HandshakeRefusedException the connection is closed with the reason, which the peer is told
+     * @throws HandshakeRefusedException to send the reason to the peer and close the connection
      */
     String accept(
             DirectBuffer frame,
@@ -25,13 +28,14 @@ public interface TransportListener {
             throws HandshakeRefusedException;
 
     /**
-     * A whole frame from a host whose handshake was accepted; its outer header and checksum were verified. The buffer is valid during the call only.
+     * Delivers a complete frame from a host whose handshake was accepted. The outer header and checksum are already
+     * verified. The buffer is valid only during the call.
      *
-     * @throws io.flotilla.spi.BadFrameException the connection is closed and the reason counted
+     * @throws io.flotilla.spi.BadFrameException to close the connection; the transport counts the reason
      */
     void onFrame(String fromHostId, DirectBuffer buffer, int offset, int length) throws BadFrameException;
 
-    /** The frames read from the network in one go have all been delivered: a good moment to wake workers. */
+    /** Called after all frames of one network read have been delivered, so that the engine can wake its workers. */
     void onFramesEnd();
 
     /** The outbound connection to {@code hostId} is up. */

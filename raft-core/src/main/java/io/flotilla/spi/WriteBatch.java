@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one commit of the store makes durable. Filled by a step worker, handed to the log writer, given back with the
- * durable report; owned by whoever has it. Writes of one group stand in the order of their writeIds.
+ * The contents of one log store commit. A step worker fills the batch and passes ownership to the log writer, which
+ * returns it once it is durable. Each group's writes are in writeId order.
  */
 public final class WriteBatch {
-    /** A small record: replaces the one of the same key; {@code value} null deletes it. */
+    /** Replaces the metadata record with this key, or deletes it if {@code value} is null. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
     public record RecordWrite(String key, byte @Nullable [] value) {}
 
@@ -24,20 +24,20 @@ public final class WriteBatch {
         return writes;
     }
 
-    /** Small records (identity of the host, of groups, pins), in order. */
+    /** Metadata record writes (host and group identities, peers' store incarnations), in order. */
     public List<RecordWrite> records() {
         return records;
     }
 
     /**
-     * Replicas of which everything in the log is removed, before the writes of the same batch. What was written of them earlier
-     * has to leave {@link #writes} then: {@link #remove} sees to that.
+     * Replicas whose logs are deleted before this batch's writes are applied. Their earlier writes must be dropped from
+     * {@link #writes}, which {@link #remove} does.
      */
     public List<ReplicaKey> removals() {
         return removals;
     }
 
-    /** Removes everything of a replica, of what is stored and of what this batch has written so far; what is written later begins anew. */
+    /** Deletes a replica's stored log and its writes in this batch so far. Later writes start a new log. */
     public void remove(ReplicaKey key) {
         writes.removeIf(write -> write.key().equals(key));
         removals.add(key);
@@ -48,7 +48,7 @@ public final class WriteBatch {
         return writes.isEmpty() && records.isEmpty() && removals.isEmpty();
     }
 
-    /** Adds everything of {@code later} behind what is here: saved as one, both do what they do one after the other. */
+    /** Appends {@code later}. Saving the merged batch has the same effect as saving both in order. */
     public void addAll(WriteBatch later) {
         for (int i = 0; i < later.removals.size(); i++) {
             remove(later.removals.get(i));

@@ -1,5 +1,6 @@
 /**
- * The ports: what the engine needs of its surroundings (log store, transport, time, threads) and injects in tests and simulation.
+ * Service provider interfaces for the engine's dependencies: log store, transport, clock and threads. Tests and the
+ * simulator inject their own implementations.
  */
 @NullMarked
 package io.flotilla.spi;

@@ -74,7 +74,7 @@ class DecoderTest {
         assertThatExceptionOfType(BadFrameException.class)
                 .isThrownBy(
                         () -> RequestCodec.decodeRequests(new UnsafeBuffer(ofNothing), 0, ofNothing.length, read::add))
-                .withMessageContaining("no snapshot can be as this one is said to be");
+                .withMessageContaining("invalid snapshot description");
     }
 
     private static byte[] frameOf(HostRequest request) {
@@ -95,10 +95,10 @@ class DecoderTest {
     @Test
     void aTruthThatIsNeitherYesNorNoIsRefused() {
         byte[] vote = Frames.of(FrameType.CONTROL, List.of(new VoteResponse(1, UID, 2, 1, 3, true)));
-        assertBad(changed(vote, vote.length - 1, 2), "a truth value is 0 or 1, found 2");
+        assertBad(changed(vote, vote.length - 1, 2), "a boolean must be 0 or 1, found 2");
         byte[] answer = answer(new HostResponse.ProposeOk(1, 2, 3, 4, null));
         answer[answer.length - 1] = 2;
-        assertThatThrownBy(() -> answersIn(answer)).hasMessageContaining("a truth value is 0 or 1, found 2");
+        assertThatThrownBy(() -> answersIn(answer)).hasMessageContaining("a boolean must be 0 or 1, found 2");
     }
 
     @Test
@@ -159,8 +159,8 @@ class DecoderTest {
 
     @Test
     void numbersBeyondReasonAreRefused() {
-        assertBad(new ReplicateAck(1, UID, 0, 1, 3, 4), "a replicaId is at least 1");
-        assertBad(new ReplicateAck(1, UID, 1, -1, 3, 4), "a replicaId is at least 1");
+        assertBad(new ReplicateAck(1, UID, 0, 1, 3, 4), "a replicaId must be at least 1");
+        assertBad(new ReplicateAck(1, UID, 1, -1, 3, 4), "a replicaId must be at least 1");
         assertBad(new ReplicateAck(1, UID, 1, 1, -1, 4), "a term or index");
         assertBad(new ReplicateAck(1, UID, 1, 1, 3, Long.MAX_VALUE), "a term or index");
     }

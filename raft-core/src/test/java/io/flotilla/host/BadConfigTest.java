@@ -71,7 +71,7 @@ class BadConfigTest {
                 .hasMessageContaining("not 0");
         assertThatThrownBy(() -> GroupConfig.founding(1, 3, Map.of(1L, "h1")))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
-                .hasMessageContaining("not among its founders");
+                .hasMessageContaining("not among its initial members");
     }
 
     @Test
@@ -111,6 +111,6 @@ class BadConfigTest {
         }
         assertThat(log.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
-                .contains("host h2 is reached at h2:2, before h2:1", "host h3 listens on h3:7 now, before it was h3:1");
+                .contains("address of host h2 is now h2:2 (was h2:1)", "host h3 now listens on h3:7 (was h3:1)");
     }
 }

@@ -221,7 +221,7 @@ class CallerTest {
     void whoWaitsForAReplicaThatTakesNoPartYetIsToldAtTheDeadline() {
         SimGroups sim = new SimGroups(62, 1, true);
         sim.startHost(1, CounterMachine.factory());
-        assertToldAtTheDeadline(sim, "does not take part yet");
+        assertToldAtTheDeadline(sim, "is not active on this host yet");
     }
 
     private static void assertToldAtTheDeadline(SimGroups sim, String words) {

@@ -77,7 +77,7 @@ class CatchUpTest {
         late.stage.hang("h3", "recovery-0", "recovery-1");
         late.await(
                 () -> third.info(1).role().equals("installing") && third.info(1).firstIndex() > 20);
-        assertThat(third.status()).contains("takes over a snapshot up to index");
+        assertThat(third.status()).contains("installing a snapshot up to index");
         assertThat(late.sim.failure(third.read(1, "count", Duration.ofSeconds(1))))
                 .isInstanceOf(FlotillaException.NoLeader.class);
         late.stage.crash("h" + leader);
@@ -126,7 +126,7 @@ class CatchUpTest {
         late.await(() -> late.info(forgetful).firstIndex() > 5);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", "transfer-0", "transfer-1", "transfer-2");
-        late.await(() -> third.status().contains("fetches a snapshot"));
+        late.await(() -> third.status().contains("fetching a snapshot"));
         late.sim.await(late.host(forgetful).transferLeadership(1, other, LateStage.TIMEOUT));
         late.awaitCaughtUp(3);
         late.propose(other, 5);

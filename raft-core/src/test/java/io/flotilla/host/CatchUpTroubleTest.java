@@ -44,7 +44,7 @@ class CatchUpTroubleTest {
         NodeHost third = late.thirdReturns();
         late.stage.setDelay("h1", "h3", 100);
         late.stage.setDelay("h2", "h3", 100);
-        late.await(() -> third.status().contains("fetches a snapshot"));
+        late.await(() -> third.status().contains("fetching a snapshot"));
         long before = third.info(1).firstIndex();
         NodeHost again = thirdRestarts(late);
         assertThat(again.info(1).firstIndex()).isIn(0L, before);
@@ -142,8 +142,8 @@ class CatchUpTroubleTest {
         LateStage late = behind(StateMachineKind.IN_MEMORY, LateStage.LARGE);
         late.stage.snapshots("h3").setFull(true);
         NodeHost third = late.thirdReturns();
-        late.await(
-                () -> third.status().contains("needs a snapshot, and tries again: java.io.IOException: no space left"));
+        late.await(() ->
+                third.status().contains("needs a snapshot; retrying the transfer: java.io.IOException: no space left"));
         late.stage.snapshots("h3").setFull(false);
         late.awaitCaughtUp(3);
     }
@@ -154,7 +154,7 @@ class CatchUpTroubleTest {
         LateStage late = behind(StateMachineKind.IN_MEMORY, 10);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", FILES);
-        late.await(() -> third.status().contains("fetches a snapshot"));
+        late.await(() -> third.status().contains("fetching a snapshot"));
         int before = late.machine(3).recoveries();
         late.stage.disk("h3").setFull(true);
         late.stage.hang("h3");
@@ -263,7 +263,7 @@ class CatchUpTroubleTest {
         LateStage late = behind(StateMachineKind.ON_DISK, LateStage.LARGE);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", FILES);
-        late.await(() -> third.status().contains("fetches a snapshot"));
+        late.await(() -> third.status().contains("fetching a snapshot"));
         stopAndStart(late, third);
         late.stage.hang("h3", RECOVERIES);
         late.await(
@@ -312,7 +312,7 @@ class CatchUpTroubleTest {
         LateStage late = behind(StateMachineKind.IN_MEMORY, LateStage.LARGE);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", FILES);
-        late.await(() -> third.status().contains("fetches a snapshot"));
+        late.await(() -> third.status().contains("fetching a snapshot"));
         assertIsGoneWhenRemoved(late, third);
     }
 

@@ -77,7 +77,7 @@ class CompactionTest {
                     .as("one for each host")
                     .hasSize(3)
                     .allSatisfy(line -> assertThat(line.getFormattedMessage())
-                            .contains("cannot be synced now")
+                            .contains("state machine sync failed")
                             .contains("is full"));
         }
     }

@@ -293,7 +293,7 @@ class FaultTest {
         sim.cluster.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
         assertThat(sim.failure(sim.propose(leader, 1, "during"))).isInstanceOf(FlotillaException.class);
         sim.cluster.runFor(4_000);
-        assertThat(sim.host(leader).status()).contains("takes no part");
+        assertThat(sim.host(leader).status()).contains("is disabled");
         assertThat(sim.await(sim.propose(other, 1, "after")).value()).isBetween(2L, 3L);
     }
 
@@ -306,7 +306,7 @@ class FaultTest {
         sim.cluster.crash("h" + leader);
         sim.cluster.disk("h" + voter).failNextSave(InMemoryDisk.FailedSave.WRITTEN);
         sim.cluster.runFor(20_000);
-        assertThat(sim.host(voter).status()).contains("takes no part");
+        assertThat(sim.host(voter).status()).contains("is disabled");
         assertThat(sim.leaderOf(1, other))
                 .as("of two, one cannot promise anything")
                 .isZero();

@@ -45,8 +45,8 @@ class HostLogTest {
         assertThat(lines.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .containsExactly(
-                        "5 groups: 1, 2, 3, 4, 5 cannot be served: the first is without a leader",
-                        "4 groups: 2, 3, 4, 5 can be served again");
+                        "cannot serve 5 groups: 1, 2, 3, 4, 5; status of the first: without a leader",
+                        "service restored for 4 groups: 2, 3, 4, 5");
     }
 
     /** Group 1 has no leader, the others have this one; 0 for none. */

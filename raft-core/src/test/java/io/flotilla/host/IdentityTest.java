@@ -142,12 +142,12 @@ class IdentityTest {
     void aStoreThatDoesNotSayWhoseItIsIsRefused() throws LogDbException {
         InMemoryDisk pinned = new InMemoryDisk();
         save(pinned, "pin/h2", new StoredRecord.PinRecord("h2", 5));
-        assertRefused(pinned, "no record of whose they are");
+        assertRefused(pinned, "no host identity record");
         InMemoryDisk logged = new InMemoryDisk();
         WriteBatch log = new WriteBatch();
         log.writes().add(new LogWrite(new ReplicaKey(1, 1), 5, 1, new HardState(1, 0, 0), 0, List.of(), 0));
         save(logged, log);
-        assertRefused(logged, "no record of whose they are");
+        assertRefused(logged, "no host identity record");
     }
 
     @Test

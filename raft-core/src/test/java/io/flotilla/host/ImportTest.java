@@ -114,9 +114,9 @@ class ImportTest {
             stage.crash("h" + host);
             try (StoppedHost stopped = stage.stopped("h" + host)) {
                 GroupConfig before = GroupConfig.founding(1, host, SimGroups.FOUNDERS);
-                assertRefused(stopped, before, "has a replica on this host already, " + host);
+                assertRefused(stopped, before, "already has a replica on this host, with id " + host);
                 stopped.discard(1);
-                assertRefused(stopped, before, "never comes back; give the founders higher ids");
+                assertRefused(stopped, before, "cannot be reused; give the initial members higher ids");
                 stopped.importSnapshot(GroupConfig.founding(1, host + 3, founders), file);
             }
         }
@@ -136,10 +136,10 @@ class ImportTest {
     /** What is wrong with a file, and what is said of it. */
     private enum Fault {
         MISSING("no snapshot"),
-        EMPTY("cut off at byte 0"),
-        CUT("the snapshot says"),
-        DAMAGED("the snapshot says"),
-        FOREIGN("does not begin as a snapshot does"),
+        EMPTY("truncated at byte 0"),
+        CUT("the snapshot declares"),
+        DAMAGED("the snapshot declares"),
+        FOREIGN("not a snapshot: wrong magic number"),
         NEWER("a newer release wrote it"),
         OTHER_GROUP("is a snapshot of group 1, not of group 2");
 
@@ -179,7 +179,7 @@ class ImportTest {
                     .isThrownBy(() -> stopped.importSnapshot(GroupConfig.founding(group, 1, OTHERS), file))
                     .withMessageContaining(fault.words);
             assertRefused(stopped, GroupConfig.founding(1, 2, OTHERS), "replica 2 on host \"h4\"");
-            assertRefused(stopped, GroupConfig.joining(1), "needs its founders");
+            assertRefused(stopped, GroupConfig.joining(1), "needs initial members");
             assertThat(stopped.plans()).isEmpty();
         }
         assertThat(stage.snapshots("h4").names()).isEmpty();

@@ -57,7 +57,7 @@ class MachineErrorTest {
                     .isInstanceOf(FlotillaException.Unavailable.class)
                     .hasRootCauseInstanceOf(StackOverflowError.class);
             solo.awaitStatus("state machine failed at or after index");
-            assertThat(solo.host.status()).contains("[1:1]").doesNotContain("takes no part:");
+            assertThat(solo.host.status()).contains("[1:1]").doesNotContain("is disabled:");
             assertThat(solo.host.propose(2, PLAIN, SoloHost.TIMEOUT).join().value())
                     .isEqualTo(1);
         }
@@ -75,8 +75,8 @@ class MachineErrorTest {
             assertThat(log.troubles())
                     .extracting(ILoggingEvent::getFormattedMessage)
                     .satisfiesExactly(
-                            first -> assertThat(first).startsWith("[1:1] takes no part any more: state machine failed"),
-                            second -> assertThat(second).startsWith("[2:1] takes no part any more"));
+                            first -> assertThat(first).startsWith("[1:1] is disabled: state machine failed"),
+                            second -> assertThat(second).startsWith("[2:1] is disabled"));
             assertThat(log.troubles().get(0).getThrowableProxy().getClassName())
                     .isEqualTo(StackOverflowError.class.getName());
             assertThat(log.troubles().get(1).getThrowableProxy())

@@ -48,7 +48,7 @@ class MembershipChangeTest {
         started();
         NodeHost fourth = join(4);
         CompletableFuture<?> ready = fourth.ready(1, TIMEOUT);
-        assertThat(fourth.status()).contains("group 1 has not made this host a member yet");
+        assertThat(fourth.status()).contains("group 1 has not added this host as a member yet");
         Membership now = sim.await(sim.host(2).addMember(1, "h4", "h4:1", TIMEOUT));
         assertThat(now.voters().values()).containsExactly("h1", "h2", "h3", "h4");
         sim.await(ready);
@@ -83,7 +83,7 @@ class MembershipChangeTest {
         CompletableFuture<Membership> early = sim.host(1).addMember(1, "h4", "h4:1", Duration.ofSeconds(2));
         assertThat(sim.failure(early))
                 .isInstanceOf(FlotillaException.DeadlineExceeded.class)
-                .hasMessageContaining("host h4 is learner and is to be voter");
+                .hasMessageContaining("host h4 is learner with target role voter");
         assertThat(sim.await(sim.propose(1, 1, "a silent learner blocks nothing"))
                         .value())
                 .isEqualTo(6);

@@ -43,7 +43,7 @@ class OtherGroupTest {
         awaitFailed(startThird());
         assertThat(sim.await(sim.propose(1, 1, "goes on")).value()).isEqualTo(1);
         NodeHost leader = sim.host(sim.leaderOf(1, 1));
-        assertThat(stage.runUntil(() -> leader.status().contains("host h3 has another group 1"), 5_000))
+        assertThat(stage.runUntil(() -> leader.status().contains("host h3 has a conflicting group 1"), 5_000))
                 .isTrue();
     }
 
@@ -70,6 +70,6 @@ class OtherGroupTest {
         awaitFailed(sim.host(1));
         awaitFailed(sim.host(2));
         assertThat(sim.await(sim.propose(3, 1, "second")).value()).isEqualTo(2);
-        assertThat(third.status()).contains("has another group 1, with the members {1=h1, 2=h2, 3=h3}");
+        assertThat(third.status()).contains("has a conflicting group 1, with members {1=h1, 2=h2, 3=h3}");
     }
 }

@@ -88,7 +88,7 @@ class RepairTest {
             assertThat(stage.runUntil(() -> old.info(1).role().equals("quarantined"), 10_000))
                     .as(old.status())
                     .isTrue();
-            assertThat(old.status()).contains("was repaired on another host").contains("discard it");
+            assertThat(old.status()).contains("was repaired on another host").contains("discard the replica");
         }
         assertThat(sim.await(sim.propose(1, 1, "in the new one")).value()).isEqualTo(6);
         stage.runFor(500); // the notes are durable
@@ -144,7 +144,7 @@ class RepairTest {
             sim.await(sim.propose(1, 1, "here"));
         }
         assertThat(sim.failure(first.addMember(1, "h2", "h2:1", Duration.ofSeconds(2))))
-                .hasMessageContaining("host h2 is learner and is to be voter");
+                .hasMessageContaining("host h2 is learner with target role voter");
         restart(3);
         assertThat(stage.runUntil(() -> sim.host(3).info(1).role().equals("quarantined"), 10_000))
                 .isTrue();
@@ -170,7 +170,7 @@ class RepairTest {
             assertThat(old.isNewerThan(plan.lastTerm(), plan.lastIndex())).isFalse();
             assertThat(plan.toString())
                     .contains("group 1: last entry has term")
-                    .contains("members now [h1, h2, h3], then [h" + other + "]; given up");
+                    .contains("current members [h1, h2, h3], after repair [h" + other + "]; the repair loses");
             assertThat(newer.plans()).containsExactly(plan, newer.plan(2));
         }
         NodeHost again = restart(other);
@@ -189,7 +189,7 @@ class RepairTest {
                     .withMessageContaining("nothing was repaired");
             assertThatExceptionOfType(FlotillaException.InvalidRequest.class)
                     .isThrownBy(() -> host.repair(host.plan(1)))
-                    .withMessageContaining("only member already");
+                    .withMessageContaining("already its only member");
             host.close();
             assertThatExceptionOfType(FlotillaException.Stopped.class).isThrownBy(() -> host.plan(1));
         }

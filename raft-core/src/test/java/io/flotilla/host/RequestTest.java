@@ -174,7 +174,7 @@ class RequestTest {
         }
         assertThat(sim.failure(sim.host(1).transferLeadership(1, 7, SimGroups.TIMEOUT)))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
-                .hasMessageContaining("replica 7 is no voter");
+                .hasMessageContaining("replica 7 is not a voter");
         sim.await(sim.host(3).transferLeadership(1, "h2", SimGroups.TIMEOUT));
         assertThat(sim.leaderOf(1, 2)).isEqualTo(2);
         assertThat(sim.failure(sim.host(1).transferLeadership(1, "h9", SimGroups.TIMEOUT)))

@@ -73,7 +73,7 @@ class SnapshotPartTest {
             checksum = reader.checksum();
             length = file.length();
         }
-        assertRefused(ask(1, index, checksum, 0), "does not offer this snapshot");
+        assertRefused(ask(1, index, checksum, 0), "is not currently offering this snapshot");
         var unused = late.host(1).addMember(1, "h4", "h4:1", LateStage.TIMEOUT);
         late.await(() -> late.info(1).membership().learners().containsKey(4L));
         assertThat(ask(1, index, checksum, 0))
@@ -84,10 +84,10 @@ class SnapshotPartTest {
                 .isInstanceOfSatisfying(
                         HostResponse.SnapshotPartOk.class,
                         part -> assertThat(part.bytes()).hasSize(1));
-        assertRefused(ask(2, index, checksum + 1, 0), "does not offer this snapshot");
-        assertRefused(ask(1, index + 1, checksum, 0), "does not offer this snapshot");
-        assertRefused(ask(1, index, checksum, -1), "does not offer this snapshot");
-        assertRefused(ask(1, index, checksum, Long.MAX_VALUE), "was looked at");
+        assertRefused(ask(2, index, checksum + 1, 0), "is not currently offering this snapshot");
+        assertRefused(ask(1, index + 1, checksum, 0), "is not currently offering this snapshot");
+        assertRefused(ask(1, index, checksum, -1), "is not currently offering this snapshot");
+        assertRefused(ask(1, index, checksum, Long.MAX_VALUE), "has rechecked its snapshot file");
         assertThat(late.host(1).status()).doesNotContain("snapshot");
     }
 

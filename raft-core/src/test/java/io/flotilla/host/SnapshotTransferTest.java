@@ -37,7 +37,7 @@ class SnapshotTransferTest {
         NodeHost third = fetching();
         long before = length(); // of its own
         late.stage.partition(FOUNDERS, List.of("h3"));
-        late.await(() -> third.status().contains("needs a snapshot, and tries again"));
+        late.await(() -> third.status().contains("needs a snapshot; retrying the transfer"));
         assertThat(disk.written() - before).isBetween(1L, length() - 1);
         late.stage.runFor(5_000);
         late.stage.heal();
@@ -145,7 +145,7 @@ class SnapshotTransferTest {
         NodeHost third = late.thirdReturns();
         late.await(() -> disk.unfinished() == 1);
         FOUNDERS.forEach(host -> late.stage.setDelay(host, "h3", 11_000));
-        late.await(() -> third.status().contains("needs a snapshot, and tries again: a part did not come"));
+        late.await(() -> third.status().contains("needs a snapshot; retrying the transfer: a chunk was not received"));
         late.stage.runFor(30_000);
         late.stage.heal();
         late.awaitCaughtUp(3);

@@ -132,7 +132,7 @@ class StopTest {
         assertThatThrownBy(
                         () -> sim.host(leader).startReplica(GroupConfig.restart(1, leader), CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.Unavailable.class)
-                .hasMessageContaining("host h" + leader + " takes no part: ");
+                .hasMessageContaining("host h" + leader + " is disabled: ");
     }
 
     @Test

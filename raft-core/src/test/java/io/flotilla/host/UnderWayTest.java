@@ -127,7 +127,7 @@ class UnderWayTest {
                 .toList();
         assertThat(sim.failure(all.get(1 << 17)))
                 .isInstanceOf(FlotillaException.Busy.class)
-                .hasMessageContaining("inbox");
+                .hasMessageContaining("request queue");
         all.subList(0, 1 << 17).forEach(sim::await);
         isAtRest(sim);
     }

@@ -241,7 +241,7 @@ class UserCodeTest {
 
     @Test
     void callersCodeRunsOnTheExecutorThatWasConfigured() throws Exception {
-        ExecutorService executor = Executors.newSingleThreadExecutor(run -> new Thread(run, "callers"));
+        ExecutorService executor = Executors.newSingleThreadExecutor(run -> new Thread(run, "pending ready calls"));
         List<String> threads = java.util.Collections.synchronizedList(new ArrayList<>());
         try (SoloHost solo = new SoloHost(ENGINE, executor)) {
             HangingMachine machine = new HangingMachine();
@@ -261,8 +261,8 @@ class UserCodeTest {
         // What is chained to a future that is settled already runs on the thread that chains it.
         assertThat(threads)
                 .hasSize(5)
-                .contains("callers")
-                .isSubsetOf("callers", Thread.currentThread().getName());
+                .contains("pending ready calls")
+                .isSubsetOf("pending ready calls", Thread.currentThread().getName());
         executor.shutdown();
     }
 
@@ -283,7 +283,7 @@ class UserCodeTest {
                     .succeedsWithin(SoloHost.TIMEOUT)
                     .isEqualTo(1L);
             assertThat(solo.host.transferLeadership(1, 7, SoloHost.TIMEOUT)).failsWithin(SoloHost.TIMEOUT);
-            assertThat(solo.host.status()).doesNotContain("takes no part");
+            assertThat(solo.host.status()).doesNotContain("is disabled");
         }
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** A host whose directory went back in time has forgotten what it promised: it takes part with nobody, and says so. */
 class WentBackTest {
-    private static final String WORDS = "went back in time";
+    private static final String WORDS = "rolled back";
 
     private final SimGroups sim = SimGroups.ready(21, 2);
 
@@ -41,7 +41,7 @@ class WentBackTest {
         assertThat(sim.failure(sim.propose(1, 1, "never")))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining(WORDS)
-                .hasMessageContaining("join anew with an empty directory");
+                .hasMessageContaining("Rejoin with an empty data directory");
         assertThat(sim.failure(back.read(1, "count", SimGroups.TIMEOUT)))
                 .isInstanceOf(FlotillaException.Unavailable.class);
         sim.cluster.runFor(3_000);
@@ -137,7 +137,7 @@ class WentBackTest {
         NodeHost host = sim.startHost(1, CounterMachine.factory());
         sim.cluster.runFor(5_000);
         assertThat(host.leader(1).isKnown()).isFalse();
-        assertThat(host.status()).contains("cannot note that it was started");
+        assertThat(host.status()).contains("cannot record its start");
         assertThat(sim.host(2).status()).contains("host h1 is not connected: the disk of host h1 is full");
         disk.setFull(false);
         sim.await(host.ready(1, SimGroups.TIMEOUT));

@@ -94,7 +94,7 @@ class BadInputTest {
         ProtocolNode leader = Solo.leader(3, 2);
         assertThatExceptionOfType(ProtocolError.class)
                 .isThrownBy(() -> leader.step(Solo.heartbeat(3, 2, 0)))
-                .withMessageContaining("[1:1] leads term 2");
+                .withMessageContaining("[1:1] is the leader of term 2");
     }
 
     @Test
@@ -210,6 +210,6 @@ class BadInputTest {
         node.step(new LocalInput.Campaign());
         node.advanceTo(100 * Solo.TIMEOUT);
         assertThat(node.raft().role()).isEqualTo(RoleKind.FOLLOWER);
-        assertThat(node.raft().status(0)).isEqualTo("is no voter of its group");
+        assertThat(node.raft().status(0)).isEqualTo("not a voter of its group");
     }
 }

@@ -153,7 +153,8 @@ class FlowControlTest {
         leader.step(new LocalInput.Compact(4));
         leader.step(Solo.ack(2, 1, 2));
         assertSends(leader);
-        assertThat(leader.raft().status(0)).contains("replica 2 needs a snapshot: it has 2, the log begins at 5");
+        assertThat(leader.raft().status(0))
+                .contains("replica 2 needs a snapshot: its match index is 2, the log begins at 5");
     }
 
     @Test

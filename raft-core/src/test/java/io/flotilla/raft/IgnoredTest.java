@@ -73,13 +73,13 @@ class IgnoredTest {
     void whatIsNotForThisReplicaIsTold() {
         ProtocolNode node = node(false);
         String elsewhere = "for another replica, or from this one";
-        tells(node, new TimeoutNow(GROUP + 1, UID, 2, 1, 1), "of another group or another incarnation of it");
-        tells(node, new TimeoutNow(GROUP, UID + 1, 2, 1, 1), "of another group or another incarnation of it");
+        tells(node, new TimeoutNow(GROUP + 1, UID, 2, 1, 1), "wrong group or group incarnation");
+        tells(node, new TimeoutNow(GROUP, UID + 1, 2, 1, 1), "wrong group or group incarnation");
         tells(node, new TimeoutNow(GROUP, UID, 2, 3, 1), elsewhere);
         tells(node, new TimeoutNow(GROUP, UID, 1, 1, 1), elsewhere);
-        tells(node, new TimeoutNow(GROUP, UID, 2, 1, -1), "of an impossible term");
-        tells(node, new TimeoutNow(GROUP, UID, 2, 1, 1L << 62), "of an impossible term");
-        tells(node, new TimeoutNow(GROUP, UID, 2, 1, 0), "of an earlier term");
+        tells(node, new TimeoutNow(GROUP, UID, 2, 1, -1), "invalid term");
+        tells(node, new TimeoutNow(GROUP, UID, 2, 1, 1L << 62), "invalid term");
+        tells(node, new TimeoutNow(GROUP, UID, 2, 1, 0), "stale term");
         node.step(Solo.heartbeat(2, (1L << 62) - 1, 0));
         assertThat(node.raft().term()).as("the last possible term").isEqualTo((1L << 62) - 1);
     }
@@ -88,13 +88,13 @@ class IgnoredTest {
     void whatAFollowerDoesNotFollowIsTold() {
         ProtocolNode node = node(false, 1);
         node.step(Solo.heartbeat(2, 1, 0));
-        tells(node, Solo.ack(3, 1, 1), "only a leader counts it");
-        tells(node, Solo.answer(3, 1, 1), "only a leader counts it");
-        tells(node, Solo.reject(3, 1, 1, 0, 0), "only a leader looks further back");
-        tells(node, new TimeoutNow(GROUP, UID, 3, 1, 1), "not from the leader, or may not lead");
-        tells(node, new ReadIndexResponse(GROUP, UID, 2, 1, 1, 8, 1), "answers what was not asked here");
-        tells(node, new PreVote(GROUP, UID, 3, 1, 2, 9, 9), "a leader was heard lately");
-        tells(node, new Replicate(GROUP, UID, 2, 1, 1, -1, 0, 0, List.of()), "its blocks do not follow one another");
+        tells(node, Solo.ack(3, 1, 1), "not the leader");
+        tells(node, Solo.answer(3, 1, 1), "not the leader");
+        tells(node, Solo.reject(3, 1, 1, 0, 0), "not the leader");
+        tells(node, new TimeoutNow(GROUP, UID, 3, 1, 1), "not from the leader, or not eligible to lead");
+        tells(node, new ReadIndexResponse(GROUP, UID, 2, 1, 1, 8, 1), "no matching ReadIndex request");
+        tells(node, new PreVote(GROUP, UID, 3, 1, 2, 9, 9), "heard from a leader recently");
+        tells(node, new Replicate(GROUP, UID, 2, 1, 1, -1, 0, 0, List.of()), "blocks are not consecutive");
         told.clear();
         node.step(new LocalInput.Propose(DurableImage.entry(UID, 2, 1)));
         assertThat(told).containsExactly("not the leader");
@@ -103,14 +103,16 @@ class IgnoredTest {
     @Test
     void whatALeaderDoesNotFollowIsTold() {
         ProtocolNode node = leader();
-        tells(node, Solo.ack(2, 2, 9), "acknowledges what was never sent");
-        tells(node, Solo.reject(2, 2, 7, 0, 0), "refuses what is not being tried");
+        tells(node, Solo.ack(2, 2, 9), "acknowledges entries that were never sent");
+        tells(node, Solo.reject(2, 2, 7, 0, 0), "stale rejection");
         tells(node, new TimeoutNow(GROUP, UID, 2, 1, 2), "not a follower");
-        tells(node, new ReadIndexResponse(GROUP, UID, 2, 1, 2, 8, 1), "asked for no read");
+        tells(node, new ReadIndexResponse(GROUP, UID, 2, 1, 2, 8, 1), "no ReadIndex request was sent");
         told.clear();
         node.step(new LocalInput.RangeRead(2, 1, List.of()));
         node.step(new LocalInput.Campaign());
-        assertThat(told).containsExactly("nobody waits for it", "leads already, or may not lead");
+        assertThat(told)
+                .containsExactly(
+                        "no follower is waiting for these entries", "already the leader, or not eligible to lead");
     }
 
     @Test
@@ -118,7 +120,7 @@ class IgnoredTest {
         ProtocolNode asks = node(true);
         asks.step(new LocalInput.Campaign());
         assertThat(told).containsExactly("pre-vote 2");
-        tells(asks, new PreVoteResponse(GROUP, UID, 2, 1, 3, true), "grants another term");
+        tells(asks, new PreVoteResponse(GROUP, UID, 2, 1, 3, true), "pre-vote is for another term");
         told.clear();
         ProtocolNode stands = node(false);
         stands.step(new LocalInput.Campaign());

@@ -84,7 +84,7 @@ class LeaderQuestionsTest {
         leader.step(new LocalInput.Transfer(2));
         assertThat(leader.raft().isTransferring()).isTrue();
         assertThat(leader.raft().isQuiet()).isFalse();
-        assertThat(leader.raft().status(0)).contains("hands leadership to 2");
+        assertThat(leader.raft().status(0)).contains("transferring leadership to replica 2");
         leader.step(new LocalInput.Tick());
         assertThat(leader.raft().isTransferring())
                 .as("a tick long before its time is over")

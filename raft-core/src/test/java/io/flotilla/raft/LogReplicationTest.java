@@ -131,7 +131,7 @@ class LogReplicationTest {
             assertThatExceptionOfType(ProtocolError.class)
                     .as(contradiction.toString())
                     .isThrownBy(() -> node.step(contradiction))
-                    .withMessageContaining("went back in time");
+                    .withMessageContaining("rolled back");
         }
     }
 

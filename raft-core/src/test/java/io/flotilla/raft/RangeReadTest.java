@@ -74,7 +74,7 @@ class RangeReadTest {
         leader.step(new LocalInput.Compact(2));
         leader.step(new LocalInput.RangeRead(2, 1, blocks));
         assertThat(Solo.sentTo(2, leader, Replicate.class)).isEmpty();
-        assertThat(status(leader)).contains("replica 2 needs a snapshot: it has 0, the log begins at 3");
+        assertThat(status(leader)).contains("replica 2 needs a snapshot: its match index is 0, the log begins at 3");
     }
 
     @Test
@@ -84,7 +84,7 @@ class RangeReadTest {
         leader.step(new LocalInput.Compact(2));
         leader.step(Solo.ack(2, 2, 0));
         assertThat(leader.ranges()).isEmpty();
-        assertThat(status(leader)).contains("replica 2 needs a snapshot: it has 0, the log begins at 3");
+        assertThat(status(leader)).contains("replica 2 needs a snapshot: its match index is 0, the log begins at 3");
     }
 
     @Test

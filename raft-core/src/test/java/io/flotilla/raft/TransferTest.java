@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Handing leadership over: thesis §3.10, and how others broke it. */
 class TransferTest {
     @ParameterizedTest
-    @CsvSource({"1, leads already", "4, not a voter", "9, not a voter", "0, not a voter", "-1, not a voter"})
+    @CsvSource({"1, is already the leader", "4, not a voter", "9, not a voter", "0, not a voter", "-1, not a voter"})
     void aTargetThatCannotLeadIsRefusedAtOnceAndProposalsGoOn(long target, String words) {
         ProtocolNode leader = Solo.lead(Solo.config(false, true), 3, 1, 1);
         leader.step(new LocalInput.Transfer(target));

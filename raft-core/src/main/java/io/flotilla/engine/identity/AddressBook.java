@@ -18,16 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the other hosts are. What is known of a host is tried in this order, until one address leads to it:
+ * The addresses of peers. A host's addresses are tried in this order until one reaches it:
  *
  * <pre>
- *   said    by the host itself when it was met last           recorded: it counts after a restart
- *   member  in the newest committed membership that says it
- *   told    by whoever runs this host: NodeHostConfig.addresses, NodeHost.setAddresses
+ *   said     advertised by the host in its latest handshake; persisted across restarts
+ *   member   from the latest committed membership that has an address for it
+ *   told     configured through NodeHostConfig.addresses or NodeHost.setAddresses
  * </pre>
  *
- * <p>A new address that {@link #tell} gives to a host takes the place of all three. A host is called as long as somebody needs it: it was told, is a member of a
- * group here, or has called since this host was opened. What else is on record waits for that. The transport hears of changes only. Thread safe.
+ * <p>A new address passed to {@link #tell} replaces all three. A host is dialled only if it is configured, is a member
+ * of a local group, or has connected since this host was opened. Other stored addresses are unused until then. The
+ * transport is notified only of changes. Thread safe.
  */
 public final class AddressBook {
     private static final Logger LOG = LoggerFactory.getLogger(AddressBook.class);
@@ -169,7 +170,7 @@ public final class AddressBook {
     public synchronized boolean onMet(Handshake remote) {
         String host = remote.hostId();
         if (!told.containsKey(host) && !members.containsKey(host) && !met.contains(host) && isFull()) {
-            complain(host, "it is one of too many hosts that nobody has named here");
+            complain(host, "too many hosts have connected that are neither configured nor group members");
             return false;
         }
         boolean first = met.add(host);
@@ -213,7 +214,7 @@ public final class AddressBook {
         if (address.isEmpty()) {
             return "";
         }
-        String problem = address.equals(own()) ? "it is that of this host" : problem(address);
+        String problem = address.equals(own()) ? "it is this host's own address" : problem(address);
         if (problem != null) {
             complain(host, problem);
             return "";
@@ -236,7 +237,7 @@ public final class AddressBook {
         try {
             give();
         } catch (IllegalArgumentException e) {
-            LOG.warn("the transport does not take the addresses that were learned: {}", e.getMessage());
+            LOG.warn("the transport rejected the learned addresses: {}", e.getMessage());
         }
     }
 
@@ -250,7 +251,7 @@ public final class AddressBook {
             List<String> before = given.get(host);
             if (before == null || !before.get(0).equals(addresses.get(0))) {
                 LOG.info(
-                        "host {} is reached at {}, before {}",
+                        "address of host {} is now {} (was {})",
                         host,
                         addresses.get(0),
                         before == null ? "unknown" : before.get(0));

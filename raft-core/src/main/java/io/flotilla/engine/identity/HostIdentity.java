@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who this host is: recorded at its first start, then fixed.
+ * This host's identity, which is stored at its first start and never changes.
  *
- * @param deployment name of the deployment
- * @param hostId name of the host
- * @param storeIncarnation incarnation of the log store, made with the store; never 0
+ * @param deployment the deployment name
+ * @param hostId the host id
+ * @param storeIncarnation the unique id of the log store, generated when the store is created; never 0
  */
 public record HostIdentity(String deployment, String hostId, long storeIncarnation) {
     /** Version of the layout of a host's records. */
@@ -39,8 +39,8 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
         if (bytes == null) {
             if (!store.recovered().isEmpty() || !store.records().isEmpty()) {
                 throw new FlotillaException.BadDirectory(
-                        "data directory " + directory + " holds logs but no record of whose they are; it is damaged or"
-                                + " not a host's",
+                        "data directory " + directory
+                                + " holds logs but no host identity record; it is damaged or not a host's data directory",
                         null);
             }
             return create(store, deployment, hostId, random);
@@ -49,7 +49,7 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
         if (found.version() > RECORDS_VERSION) {
             throw new FlotillaException.BadDirectory(
                     "data directory " + directory + " has records of version " + found.version()
-                            + ", this release knows up to " + RECORDS_VERSION + "; use a newer release",
+                            + ", but this release supports up to " + RECORDS_VERSION + "; use a newer release",
                     null);
         }
         if (!found.deployment().equals(deployment) || !found.hostId().equals(hostId)) {
@@ -100,7 +100,7 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
             return;
         }
         if (before != null) {
-            LOG.info("host {} listens on {} now, before it was {}", hostId, address, before);
+            LOG.info("host {} now listens on {} (was {})", hostId, address, before);
         }
         WriteBatch batch = new WriteBatch();
         batch.records()

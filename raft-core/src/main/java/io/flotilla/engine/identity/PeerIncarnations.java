@@ -11,9 +11,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which incarnation of every other host's store this host has pinned, and which other hosts have durably pinned ours. A promise of a
- * host counts only when its store is pinned here: a host whose store was wiped comes back with another
- * incarnation and is refused. Thread safe.
+ * Tracks the store incarnation that this host has persisted (pinned) for each peer, and which peers have persisted this
+ * host's. A peer's votes and acknowledgements count only once its incarnation is persisted here. A wiped peer returns
+ * with a different incarnation and is rejected. Thread safe.
  */
 public final class PeerIncarnations {
     /** hostId → store incarnation that is durably pinned. */

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the stores of other hosts were seen to come. What a host says counts only when the opening of its store that it speaks from is noted durably, so that it
- * cannot be forgotten by both. Thread safe.
+ * The last observed position of each peer's store. A peer's messages are trusted only after the current opening of its
+ * store is persisted here, so that the two hosts cannot both lose the record of it. Thread safe.
  */
 public final class SeenStores {
     private static final String PREFIX = "seen/";

@@ -10,8 +10,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The openings of this host's store, and how far it came in each. What others have seen of the store is in here, unless it went back in time or a copy of it
- * went on elsewhere. Commits are counted here and not by the store: the number has to survive a restart, and records are all that every store keeps. Thread safe.
+ * Records each opening of this host's store and its commit count. Every position that a peer has seen is in this
+ * history, unless the store was rolled back or a copy ran elsewhere. Commits are counted here rather than by the store,
+ * because the count must survive restarts and only metadata records are kept by every store. Thread safe.
  */
 public final class StoreHistory {
     /** Openings that are remembered; what is said of older ones is believed. */

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Founders that were told different members have made groups that know nothing of one another, though they have one number. Their hosts tell each other when messages of
- * the one reach the other. Whoever has no commands yet gives way to who has, or to who knows more hosts; between others a person has to choose. Owned by the step worker.
+ * Detects conflicting groups with the same id, bootstrapped with different initial members. Hosts notify each other
+ * when one group's messages reach the other. A group without commands yields to one that has commands or knows more
+ * hosts; otherwise an operator must choose. Owned by the step worker.
  */
 public final class BootstrapConflicts {
     private static final Logger LOG = LoggerFactory.getLogger(BootstrapConflicts.class);
@@ -58,9 +59,9 @@ public final class BootstrapConflicts {
             tell(ours, fromHost, true);
         }
         Membership members = ours.membership();
-        String words = "host " + fromHost + " has another group " + other.groupId() + ", with the members "
+        String words = "host " + fromHost + " has a conflicting group " + other.groupId() + ", with members "
                 + other.membership().voters() + " where this host has " + members.voters()
-                + ": they were founded with different members, and one has to go";
+                + ": they were bootstrapped with different members, and one must be discarded";
         if (logged.add(other.groupId())) {
             LOG.error("{}", words);
         }

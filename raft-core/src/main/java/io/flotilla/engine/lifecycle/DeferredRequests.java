@@ -26,8 +26,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests that came too early: their group's replica does not take part yet, or nobody leads the group. Nothing was done for them, so they are placed again, in the
- * order in which they came, until they find a leader or their time is over. Those for a replica that takes no part any more are refused. Owned by the step worker.
+ * Holds requests whose replica is not active yet or whose group has no leader. They have had no effect, so they are
+ * retried in arrival order until a leader is known or they time out. Requests for a disabled replica are rejected.
+ * Owned by the step worker.
  */
 public final class DeferredRequests {
     private static final int MAX_WAITING = 65_536;
@@ -95,9 +96,7 @@ public final class DeferredRequests {
         FlotillaException refusal;
         if (fault != null) {
             refusal = new FlotillaException.Unavailable(
-                    Outcome.NOT_APPLIED,
-                    "the replica of group " + request.groupId() + " takes no part: " + fault,
-                    null);
+                    Outcome.NOT_APPLIED, "the replica of group " + request.groupId() + " is disabled: " + fault, null);
         } else if (start == null && failed == null && !lifecycle.isExpected(request.groupId())) {
             refusal = new FlotillaException.UnknownGroup(request.groupId());
         } else if (!isPatient(request)) {
@@ -105,8 +104,8 @@ public final class DeferredRequests {
         } else if (keep(early)) {
             return;
         } else {
-            refusal =
-                    new FlotillaException.Busy(MAX_WAITING + " callers wait until replicas take part or find leaders");
+            refusal = new FlotillaException.Busy(
+                    MAX_WAITING + " requests are already waiting for a replica to become active or for a leader");
         }
         early.release();
         userCode.fail(request, refusal);
@@ -192,7 +191,7 @@ public final class DeferredRequests {
     private static FlotillaException late(Request request) {
         return request instanceof ReadyRequest
                 ? new FlotillaException.DeadlineExceeded(
-                        Outcome.NOT_APPLIED, "group " + request.groupId() + " does not take part yet")
+                        Outcome.NOT_APPLIED, "group " + request.groupId() + " is not active on this host yet")
                 : new FlotillaException.NoLeader(request.groupId());
     }
 

@@ -43,14 +43,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How replicas come to one step worker, and how they leave it. Owned by the worker.
+ * Starts and stops the replicas of one step worker. Owned by the step worker.
  *
  * <pre>
- *   first start ──▶ bootstrapping ── founding entry durable ──┐
- *   later start ──────────────────────────────────────────────┴──▶ waiting ── all founders' hosts know our store ──▶ in {@link ActiveReplicas}
- *   start of a quarantined replica ──▶ quarantined: visible, takes no part
- *
- *   stop ──▶ stopping ── its work on other threads has ended ──▶ leaving ── its writes are durable ──▶ gone
+ *   first start ──▶ bootstrapping ── bootstrap entry is durable ──▶ waiting
+ *   restart ──▶ waiting ── all initial members know our store incarnation ──▶ in {@link ActiveReplicas}
+ *   start of a quarantined replica ──▶ quarantined: visible but disabled
+ *   stop ──▶ stopping ── work on other threads has finished ──▶ leaving ── writes are durable ──▶ stopped
  * </pre>
  */
 public final class Lifecycle {
@@ -194,8 +193,8 @@ public final class Lifecycle {
         start.handle()
                 .publishRole(
                         "waiting",
-                        "waiting: these founders' hosts have not yet met this host's store: " + missing
-                                + "; all founders must be up once");
+                        "waiting: these initial members have not yet completed a handshake with this host: " + missing
+                                + "; every initial member must be up once to bootstrap the group");
         waiting.put(start.handle().config().groupId(), start);
     }
 
@@ -301,7 +300,7 @@ public final class Lifecycle {
         Replica caretaker = installs.end(groupId);
         if (caretaker == null || caretaker.failure() != null) {
             String words = caretaker == null
-                    ? "its protocol cannot start"
+                    ? "its Raft node cannot start"
                     : caretaker.handle().words();
             start.handle()
                     .publishRole(

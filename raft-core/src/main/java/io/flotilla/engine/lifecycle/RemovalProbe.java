@@ -8,8 +8,9 @@ import io.flotilla.spi.Transport;
 import java.util.TreeSet;
 
 /**
- * A replica that was removed while it was away may know only members that have gone too, and nobody would tell it. So a host whose replica has heard no leader for a
- * while asks all others, and whoever has a replica that knows of the removal tells it. Owned by the step worker.
+ * Detects that a replica was removed while it was offline. All members that it knows may have left too, so none would
+ * notify it. When a replica has had no leader for a while, its host therefore queries all peers, and any peer that
+ * knows of the removal reports it. Owned by the step worker.
  */
 public final class RemovalProbe {
     private static final long PERIOD_NS = 5_000_000_000L;

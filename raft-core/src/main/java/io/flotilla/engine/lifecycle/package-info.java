@@ -1,4 +1,4 @@
-/** How replicas enter and leave a step worker, and the requests that wait for them meanwhile. */
+/** Starting and stopping replicas on a step worker, and deferring requests until the replicas are ready. */
 @NullMarked
 package io.flotilla.engine.lifecycle;
 

@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the logs of one step worker's replicas short: on-disk machines sync, one after another, and logs forget what those have synced and every member
- * has. Leaders tell how far that is, for machines in memory as well, whose replicas forget by themselves what is in a snapshot. Owned by the worker.
+ * Compacts the logs of one step worker's replicas. On-disk state machines sync one at a time, and entries that are both
+ * synced and replicated to every member are discarded. Leaders announce the fully replicated index. They also do so for
+ * in-memory state machines, whose replicas compact their own logs after a snapshot. Owned by the step worker.
  */
 public final class Compaction {
     private static final Logger LOG = LoggerFactory.getLogger(Compaction.class);
@@ -75,7 +76,8 @@ public final class Compaction {
         if (problem != null) {
             if (nowNs - fullNs >= NEWS_NS) {
                 LOG.warn(
-                        "state machines cannot be synced now and keep their logs meanwhile, {} the first: {}",
+                        "{} state machine sync failed for lack of disk space; log compaction is delayed, possibly"
+                                + " for other replicas too: {}",
                         replica.key(),
                         problem);
             }

@@ -13,7 +13,7 @@ import java.util.List;
 import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Reads old entries for followers that lag and for replay. May block on page faults, so it has a thread of its own. */
+/** Reads old entries for lagging followers and for replay. Has a dedicated thread, because page faults can block it. */
 public final class LogReader implements EngineAgent {
     private record Task(Replica replica, Update.RangeWanted range, Inbox owner) {}
 

@@ -19,11 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one writer of a log store: takes every batch that waits, makes them durable in one commit, and reports. Group commit emerges: what gathers while
- * an fsync runs shares the next. The only agent that blocks on write and fsync; shares its thread with nothing.
+ * The single writer of a log store. Makes all pending batches durable in one commit and notifies the step workers.
+ * Batches that arrive during an fsync share the next one (group commit). It is the only agent that blocks on log writes
+ * and fsync, and has a dedicated thread.
  *
- * <p>A full store is not a failure: the batches keep their place and are tried again. Any other failure fences the store: it is
- * never written again, and every step worker is told.
+ * <p>If the store is full, batches stay queued in order and are retried. Any other failure fences the store: it is
+ * never written again, and every step worker is notified.
  */
 public final class LogWriter implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
@@ -166,7 +167,7 @@ public final class LogWriter implements EngineAgent {
         fenced = String.valueOf(e.getMessage());
         // A full store that fails is not tried again: its time would lie in the past for ever.
         retryAtNs = Long.MAX_VALUE;
-        LOG.error("log store is fenced: nothing is acknowledged from here any more", e);
+        LOG.error("log store is fenced after a failure: this host no longer acknowledges writes", e);
         taken.clear();
         merged.clear();
         allWorkers.accept(new WorkerEvent.Fenced("the log store failed: " + e.getMessage()));

@@ -7,7 +7,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 
-/** The write batches of one step worker: the one that is gathered, and those on their way to the store and back. Owned by the worker. */
+/** A step worker's write batches: the one being filled and those in flight. Owned by the step worker. */
 public final class PendingWrites {
     private final WritesInFlight inFlight = new WritesInFlight();
     private final ArrayList<WriteTask> spare = new ArrayList<>();

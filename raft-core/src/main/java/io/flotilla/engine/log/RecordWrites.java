@@ -7,7 +7,7 @@ import io.flotilla.replica.ReplicaServices;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** The small records that the host wants to be durable, and who waits for that. Owned by the step worker. */
+/** Pending writes of metadata records, and the callers waiting for them to be durable. Owned by the step worker. */
 public final class RecordWrites {
     private final PendingWrites writes;
     private final ReplicaServices services;

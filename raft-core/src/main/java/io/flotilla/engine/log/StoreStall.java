@@ -2,7 +2,10 @@ package io.flotilla.engine.log;
 
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** For how long each step worker has waited for the log store, as of its last look. A host has one store: what one of them has noticed counts for all. */
+/**
+ * How long each step worker had been waiting for the log store at its last check. The workers share one store, so a
+ * stall seen by one applies to all.
+ */
 public final class StoreStall {
     private final AtomicLongArray silentNs;
 

@@ -6,9 +6,9 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The on-disk machines that are to sync, one after another. A machine takes no updates while it syncs, and a disk that
- * flushes for many at once lets each wait for all: together they would stop every group of the host for the sum of the syncs.
- * Owned by the step worker.
+ * Syncs on-disk state machines one at a time. A state machine accepts no updates while it syncs, and concurrent flushes
+ * to one disk wait for each other, so syncing all at once would stall every group for the total sync time. Owned by the
+ * step worker.
  */
 final class SyncQueue {
     /** A sync that takes longer may hang, or its replica be gone: the next is begun beside it. */

@@ -1,6 +1,8 @@
 package io.flotilla.engine.log;
 
-/** The batches of one step worker that are on their way to the store, and for how long the store has kept silent about them. Owned by the worker. */
+/**
+ * Tracks a step worker's in-flight write batches and how long the store has stalled on them. Owned by the step worker.
+ */
 final class WritesInFlight {
     /** One is written while the next is gathered; more would only wait. */
     private static final int MAX = 2;

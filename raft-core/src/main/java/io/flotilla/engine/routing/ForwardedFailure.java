@@ -4,7 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.HostResponse;
 
-/** A {@link FlotillaException} on its way to the host that forwarded the request: a code, an outcome, a text. */
+/** Converts a {@link FlotillaException} to and from the code, outcome and message sent to the forwarding host. */
 public final class ForwardedFailure {
     private static final int NO_LEADER = 1;
     private static final int BUSY = 2;

@@ -20,8 +20,9 @@ import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests that were sent to a leader's host and wait for its one answer. Never repeated: a connection that breaks leaves
- * the outcome unknown. Owned by a step worker; its number is the low byte of every requestId, so that answers find it.
+ * Forwarded requests that await a response from the leader's host. They are never resent: a broken connection leaves
+ * the outcome unknown. Owned by a step worker, whose number is the low byte of every request id so that responses can
+ * be routed to it.
  */
 public final class PendingForwards {
     private static final int WORKER_BITS = 8;
@@ -154,7 +155,7 @@ public final class PendingForwards {
         return new FlotillaException.LeadershipLost(
                 Outcome.NOT_APPLIED,
                 "there is no connection to the host of the leader of group " + groupId
-                        + ", or too much waits on it: nothing was sent");
+                        + ", or its send queue is full: nothing was sent");
     }
 
     /** True if a request failed for want of a leader, or of a way to it, and did nothing: it can be tried again. A transfer that fails so has found a leader. */

@@ -25,8 +25,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposals for groups that have no replica on this host. Hosts that may have one are asked where the group is led, all at once and without the command; that goes to the leader's
- * host alone, as from a member's host, and to no other before that host has said that it did nothing. Owned by the step worker.
+ * Routes proposals for groups with no local replica. Looks up the leader by querying candidate hosts in parallel,
+ * without the command. The command is then forwarded as usual to the leader's host only, and is sent elsewhere only if
+ * that host reports that it was not applied. Owned by the step worker.
  */
 public final class RemoteGroupRouter {
     /** A group without a leader is asked for again after so long, and so is a host that keeps silent. */
@@ -276,7 +277,7 @@ public final class RemoteGroupRouter {
         return search.exists
                 ? new FlotillaException.NoLeader(groupId)
                 : new FlotillaException.DeadlineExceeded(
-                        Outcome.NOT_APPLIED, "no host has said in time where group " + groupId + " is");
+                        Outcome.NOT_APPLIED, "the leader lookup for group " + groupId + " timed out");
     }
 
     /** Nothing reaches that host now. */

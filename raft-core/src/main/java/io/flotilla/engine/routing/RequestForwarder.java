@@ -31,8 +31,8 @@ import java.util.function.Consumer;
 import org.agrona.collections.LongArrayList;
 
 /**
- * Passes requests on to the host where the leader is: those of callers here go out once, and wait for their answer in {@link PendingForwards}; those of other hosts
- * become requests here, whose results go back. Owned by the step worker.
+ * Forwards local requests to the leader's host once, and tracks them in {@link PendingForwards}. Also submits requests
+ * forwarded by other hosts and returns their results. Owned by the step worker.
  */
 public final class RequestForwarder {
     /** Serves a peer's request for a snapshot chunk. */
@@ -157,7 +157,7 @@ public final class RequestForwarder {
             fail(
                     request,
                     new FlotillaException.DeadlineExceeded(
-                            Outcome.UNKNOWN, "no answer of the leader's host before the deadline"));
+                            Outcome.UNKNOWN, "no response from the leader's host before the deadline"));
         }
     }
 

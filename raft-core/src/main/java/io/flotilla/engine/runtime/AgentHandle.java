@@ -1,6 +1,6 @@
 package io.flotilla.engine.runtime;
 
-/** How to wake an agent; before it is started, nothing needs waking. */
+/** Wakes an agent. Does nothing until the agent is started. */
 @FunctionalInterface
 public interface AgentHandle {
     /** Wakes nobody. */

@@ -17,11 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Threads for user code and the queue they share: one pool applies and completes callers, another reads, a third saves. Work of one replica is handed over one piece
- * at a time, so any worker may take any piece.
+ * A thread pool with a shared queue for user code. Separate pools apply entries and complete futures, run lookups, and
+ * take snapshots. A replica submits one task at a time, so any thread can run any task.
  *
- * <p>User code may hang. {@link #watch} finds a piece that does not return, says whose it is (STUCK), and gives the pool another thread instead, a bounded number of
- * times; a thread that comes back ends.
+ * <p>{@link #watch} detects a task that hangs, reports its owner as STUCK, and starts a replacement thread, up to a
+ * limit. A replaced thread exits when its task returns.
  */
 public final class ApplyPool {
     private static final Logger LOG = LoggerFactory.getLogger(ApplyPool.class);
@@ -256,7 +256,7 @@ public final class ApplyPool {
             }
             String whose = now instanceof GroupWork work
                     ? "the state machine of " + work.handle().key()
-                    : "code of a caller";
+                    : "a caller's callback";
             String words = "STUCK: " + whose + " has not returned for " + (nowNs - seenNs) / 1_000_000 + " ms (thread "
                     + roleName() + ")";
             stuck = words;
@@ -267,7 +267,10 @@ public final class ApplyPool {
             if (retired && now instanceof GroupWork work) {
                 work.leaveThread();
             }
-            LOG.error("{}; {}", words, retired ? "another thread takes its place" : "no more threads are added");
+            LOG.error(
+                    "{}; {}",
+                    words,
+                    retired ? "started a replacement thread" : "the limit of replacement threads is reached");
             if (current != now) {
                 publishReturn(now); // it came back in between, perhaps before it could see that
             }
@@ -276,7 +279,7 @@ public final class ApplyPool {
         private void publishReturn(Runnable work) {
             synchronized (ApplyPool.this) {
                 if (stuck != null) {
-                    LOG.info("it has returned now: {}", stuck);
+                    LOG.info("the stuck call has returned: {}", stuck);
                     stuck = null;
                     if (work instanceof GroupWork ofGroup) {
                         ofGroup.handle().publishStuck(null);

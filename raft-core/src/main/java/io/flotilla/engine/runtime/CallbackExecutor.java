@@ -6,8 +6,9 @@ import io.flotilla.request.Request;
 import java.util.ArrayList;
 
 /**
- * Runs what may run user code, such as the completion of callers: on the executor that they configured, or on apply threads; on the step worker only if
- * the user asked for that. Owned by the worker, which keeps what the apply threads have no room for.
+ * Runs tasks that may call user code, such as completing futures, on the configured executor or the apply threads. They
+ * run on the step worker only if that is configured. Owned by the step worker, which buffers tasks while the apply
+ * queue is full.
  */
 public final class CallbackExecutor {
     private final Completions completions;

@@ -9,7 +9,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** Makes the host's directory if needed and locks it by a file in it, against other processes and other hosts of this one. */
+/** Creates the data directory if needed, and uses a lock file to exclude other hosts in this or any other process. */
 public final class FileDirectoryGuard implements DirectoryGuard {
     private static final String LOCK_FILE = "LOCK";
 
@@ -18,7 +18,7 @@ public final class FileDirectoryGuard implements DirectoryGuard {
         try {
             if (Files.isSymbolicLink(directory)) {
                 throw new FlotillaException.BadDirectory(
-                        "data directory " + directory + " is a symbolic link; name the directory itself", null);
+                        "data directory " + directory + " is a symbolic link; configure its target instead", null);
             }
             if (!Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
                 Files.createDirectories(directory);
@@ -28,7 +28,8 @@ public final class FileDirectoryGuard implements DirectoryGuard {
             }
             if (!Files.isDirectory(directory)) {
                 throw new FlotillaException.BadDirectory(
-                        "data directory " + directory + " is not a directory; name another or remove the file", null);
+                        "data directory " + directory + " is not a directory; use another path or remove the file",
+                        null);
             }
             return lock(directory);
         } catch (IOException e) {
@@ -42,7 +43,7 @@ public final class FileDirectoryGuard implements DirectoryGuard {
         if (lock == null) {
             throw new FlotillaException.BadDirectory(
                     "data directory " + directory
-                            + " is in use by another NodeHost; stop that one or name another directory",
+                            + " is in use by another NodeHost; stop that one or use another directory",
                     null);
         }
         return lock::close;

@@ -3,7 +3,7 @@ package io.flotilla.engine.runtime;
 import io.flotilla.FlotillaException;
 import org.agrona.DirectBuffer;
 
-/** The flag without which Agrona cannot reach memory: a JVM that lacks it is refused before anything of it fails. */
+/** Checks at startup for the JVM flag that Agrona needs for memory access, before Agrona can fail without it. */
 public final class JvmFlags {
     private static final String NEEDED = "jdk.internal.misc";
 

@@ -6,8 +6,8 @@ import io.flotilla.spi.Clock;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The threads on which state machines are saved: as many saves are under way on a host as there are threads, so that one that begins runs at once and its
- * group waits for no other. Thread safe.
+ * The threads that take snapshots. A host runs at most one snapshot per thread, so an admitted snapshot starts
+ * immediately and its group never waits for another. Thread safe.
  */
 public final class SaveThreads {
     /** Without a byte written for so long, a save counts as hanging: a large state may take its time. */

@@ -2,7 +2,7 @@ package io.flotilla.engine.runtime;
 
 import io.flotilla.spi.Clock;
 
-/** The machine's monotonic clock: the one place in the core that reads it. */
+/** The system's monotonic clock. No other class in the core reads it. */
 public final class SystemClock implements Clock {
     @Override
     public long nanoTime() {

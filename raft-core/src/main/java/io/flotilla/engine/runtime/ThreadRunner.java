@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Gives each agent a thread, which parks when the agent has nothing to do and is unparked by whoever wakes it. Nobody spins: a
- * spin of more than a few microseconds costs more than it saves on a small machine.
+ * Runs each agent on a dedicated thread, which parks while the agent is idle. Threads do not spin: on a small server,
+ * spinning for more than a few microseconds costs more than it saves.
  */
 public final class ThreadRunner implements AgentRunner {
     private final Clock clock;

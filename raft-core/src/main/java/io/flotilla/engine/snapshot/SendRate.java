@@ -1,6 +1,6 @@
 package io.flotilla.engine.snapshot;
 
-/** Spreads over time what a host sends of snapshots, so that it keeps to a number of bytes a second. Thread safe. */
+/** Limits a host's outgoing snapshot traffic to a number of bytes per second. Thread safe. */
 final class SendRate {
     private static final int PART_BYTES = 256 << 10;
     private static final int LEAST_PART_BYTES = 4 << 10;

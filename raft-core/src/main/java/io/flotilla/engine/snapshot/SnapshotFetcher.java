@@ -21,13 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches the snapshots that leaders offer to replicas of one step worker. Owned by the worker.
+ * Fetches the snapshots that leaders offer to one step worker's replicas. Owned by the step worker.
  *
- * <pre>
- *   offered ──▶ a part is asked for ──▶ stored ──▶ the next … the last: whole, durable and verified ──▶ {@link SnapshotInstaller}
- *                     │                   │
- *                     └─ did not come ────┴─ spoiled, or no space ──▶ rests ──▶ offered again: the same file goes on, any other begins anew
- * </pre>
+ * <p>Chunks are requested and stored one at a time. The complete, durable and verified file goes to
+ * {@link SnapshotInstaller}. If a chunk does not arrive, data is corrupt or the disk is full, the transfer pauses until
+ * the next offer. An offer of the same file resumes it; any other starts a new transfer.
  */
 public final class SnapshotFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
@@ -85,7 +83,7 @@ public final class SnapshotFetcher {
                 known);
         byGroup.put(offer.groupId(), download);
         LOG.info(
-                "{} fetches a snapshot of {} bytes up to index {} from host {}",
+                "{} fetching a snapshot of {} bytes up to index {} from host {}",
                 replica.key(),
                 offer.length(),
                 offer.index(),
@@ -96,13 +94,13 @@ public final class SnapshotFetcher {
     private void askForNext(Download download) {
         long received = download.file.received();
         download.replica.handle().publishFetched(received);
-        download.replica.note("fetches a snapshot from host " + download.fromHost() + ": " + received + " of "
+        download.replica.note("fetching a snapshot from host " + download.fromHost() + ": " + received + " of "
                 + download.offer().length() + " bytes");
         var unused = ask(download, received).whenComplete((bytes, cause) -> {
             if (bytes != null) {
                 transfers.run(() -> store(download, bytes));
             } else {
-                rest(download, false, "a part did not come: " + (cause == null ? "" : cause.getMessage()));
+                rest(download, false, "a chunk was not received: " + (cause == null ? "" : cause.getMessage()));
             }
         });
     }
@@ -155,8 +153,8 @@ public final class SnapshotFetcher {
         SnapshotOffer offer = download.offer();
         String stranger = strangerTo(replica, offer, header);
         if (stranger != null) {
-            LOG.error("{} was sent a snapshot that is {}: {}", replica.key(), stranger, header);
-            rest(download, true, "it was " + stranger);
+            LOG.error("{} received a snapshot that is {}: {}", replica.key(), stranger, header);
+            rest(download, true, "the snapshot was " + stranger);
             transfers.run(download.file::discard);
         } else if (replica.failure() != null || !replica.raft().lacks(header.index(), header.term())) {
             // While it came, the log got there by itself, and others may count on that.
@@ -180,11 +178,11 @@ public final class SnapshotFetcher {
 
     private static @Nullable String strangerTo(Replica replica, SnapshotOffer offer, SnapshotHeader header) {
         if (header.groupId() != replica.key().groupId() || header.groupUid() != replica.groupUid()) {
-            return "of another group";
+            return "for another group";
         } else if (header.kindCode() != replica.handle().machine().kind().code()) {
-            return "of another kind of state machine";
+            return "for another kind of state machine";
         }
-        return header.index() != offer.index() || header.term() != offer.indexTerm() ? "not what was offered" : null;
+        return header.index() != offer.index() || header.term() != offer.indexTerm() ? "not the one offered" : null;
     }
 
     private void rest(Download download, boolean spoiled, String why) {
@@ -194,8 +192,8 @@ public final class SnapshotFetcher {
         Replica replica = download.replica;
         download.rest(spoiled, timers.nowNs());
         transfers.taken().give(slotOf(replica));
-        replica.note("needs a snapshot, and tries again: " + why);
-        LOG.warn("{} did not get its snapshot, and tries again: {}", replica.key(), why);
+        replica.note("needs a snapshot; retrying the transfer: " + why);
+        LOG.warn("{} snapshot transfer failed and will be retried: {}", replica.key(), why);
     }
 
     /** Lets go of what nobody goes on with. */

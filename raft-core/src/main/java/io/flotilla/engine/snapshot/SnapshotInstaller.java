@@ -31,15 +31,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicas of one step worker that go on from a snapshot of another host. Owned by the worker.
+ * Installs snapshots received from other hosts. Owned by the step worker.
  *
  * <pre>
- *   replica leaves {@link ActiveReplicas} ── its work on other threads has ended ──▶ log, memberships and record of the snapshot replaced in one batch
- *     ──▶ a caretaker takes part, with the log behind the snapshot and no state machine ── the machine has recovered ──▶ the replica goes on
+ *   1 The replica leaves {@link ActiveReplicas}, and its work on other threads finishes.
+ *   2 One write batch replaces its log, memberships and snapshot record.
+ *   3 A temporary replica (the caretaker) runs with the log after the snapshot and no state machine.
+ *   4 The state machine finishes restoring the snapshot, and the replica resumes.
  * </pre>
  *
- * <p>The caretaker votes and takes entries, which a group may need when others die; it never leads, applies or saves. A crash goes on from what is on record: before
- * the batch from the old log, behind it with a new recovery, whatever state the machine finds of its own.
+ * <p>The caretaker votes and accepts entries, which the group may need if other members fail. It never leads, applies
+ * entries or takes snapshots. After a crash before step 2, the replica restarts from its old log. After a later crash,
+ * the snapshot is restored again, regardless of the state machine's own data.
  */
 public final class SnapshotInstaller {
     /** After a state machine has failed to recover; doubled each time. */
@@ -76,7 +79,7 @@ public final class SnapshotInstaller {
         }
 
         String words() {
-            return "takes over a snapshot up to index " + record.index();
+            return "installing a snapshot up to index " + record.index();
         }
     }
 
@@ -217,7 +220,7 @@ public final class SnapshotInstaller {
             install.failures++;
             Replica caretaker = groups.find(order.handle().key().groupId());
             if (caretaker != null) {
-                caretaker.note(install.words() + ", and tries again: " + order.reason());
+                caretaker.note(install.words() + "; retrying after a failure: " + order.reason());
             }
         }
     }

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots that replicas of one step worker have under way: from a snapshot thread to the record in the log store, and the file that the new one replaces.
- * Owned by the worker.
+ * Tracks the snapshots that one step worker's replicas are taking: writing on a snapshot thread, recording in the log
+ * store, and deleting the previous file. Owned by the step worker.
  */
 public final class SnapshotSaves {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSaves.class);
@@ -106,7 +106,7 @@ public final class SnapshotSaves {
         SnapshotRecord before = replica.handle().snapshot();
         replica.onRecorded(work.task(), record);
         counters.onSnapshot();
-        LOG.debug("{} is saved: {}", replica.key(), record);
+        LOG.debug("{} took a snapshot: {}", replica.key(), record);
         groups.touchIfHere(replica);
         if (groups.isHere(replica) && replica.raft().role() == RoleKind.LEADER) {
             groups.input(replica, new LocalInput.MatchDue()); // members forget as much as they can
@@ -136,7 +136,10 @@ public final class SnapshotSaves {
             try {
                 snapshotStorage.delete(obsolete);
             } catch (IOException | RuntimeException e) {
-                LOG.warn("snapshot {} is left over until the next start: {}", obsolete, e.toString());
+                LOG.warn(
+                        "cannot delete obsolete snapshot {}; it stays until the next start: {}",
+                        obsolete,
+                        e.toString());
             }
             leaveThread.run();
             inbox.report(new WorkerEvent.SaveOver());

@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots of one step worker's replicas that other hosts fetch. Each asks for a part when it has stored the one before, so that a transfer has one part in
- * memory, heartbeats overtake it, and groups take turns. What was begun can be ended, though a newer snapshot has taken the place of that one. Owned by the worker.
+ * Serves the snapshots of one step worker's replicas to other hosts. A receiver requests a chunk only after storing the
+ * previous one, so a transfer holds one chunk in memory, heartbeats can overtake it, and groups take turns. A transfer
+ * can finish even after a newer snapshot has replaced its file. Owned by the step worker.
  */
 public final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
@@ -103,11 +104,11 @@ public final class SnapshotSender {
     public void accept(SnapshotPart part, String toHost, Replica replica) {
         Upload upload = find(part, toHost, replica);
         if (upload == null || part.offset() < 0) {
-            refuse(part, toHost, replica.key() + " does not offer this snapshot, or does no more");
+            refuse(part, toHost, replica.key() + " is not currently offering this snapshot");
         } else if (part.offset() >= upload.record.length()) {
             transfers.run(() -> examine(upload, part));
         } else if (!mayOffer(replica, toHost)) {
-            refuse(part, toHost, "the host sends as many snapshots as it may; try again");
+            refuse(part, toHost, "the host has reached its limit of concurrent snapshot transfers; try again");
         } else {
             upload.usedNs = timers.nowNs();
             replica.onServed(upload.record, timers.nowNs());
@@ -180,12 +181,11 @@ public final class SnapshotSender {
         } catch (IOException | RuntimeException e) {
             onDamaged(upload, e);
         }
-        refuse(part, upload.toHost, "the snapshot was looked at");
+        refuse(part, upload.toHost, "the sender has rechecked its snapshot file");
     }
 
     private void onDamaged(Upload upload, Exception cause) {
-        LOG.error(
-                "{} has a snapshot that cannot be used, and makes another: {}", upload.replica.key(), cause.toString());
+        LOG.error("{} snapshot is unusable; taking a new one: {}", upload.replica.key(), cause.toString());
         inbox.report(new WorkerEvent.Damaged(upload.replica, upload.record));
     }
 

@@ -9,8 +9,8 @@ import io.flotilla.spi.SnapshotStorage;
 import java.util.List;
 
 /**
- * What the snapshots share that a host sends and takes: where they are kept, how many may be under way, how fast they leave, and the threads that read, write and
- * recover. Thread safe.
+ * The resources shared by a host's snapshot transfers: storage, concurrency and rate limits, and the threads that read,
+ * write and restore snapshots. Thread safe.
  */
 public final class SnapshotTransfers {
     /** A state machine may take its time to recover. */

@@ -5,8 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Lets so many transfers of snapshots be under way on a host at once, in the order in which they first asked: who waits asks again, and so does who was let in. Who
- * falls silent loses its place. Thread safe.
+ * Limits a host's concurrent snapshot transfers, in FIFO order. Waiting and active transfers must keep calling
+ * {@code take}; one that has not for 15 s can be evicted. Thread safe.
  */
 final class TransferSlots {
     /** Longer than a part of a snapshot may take. */

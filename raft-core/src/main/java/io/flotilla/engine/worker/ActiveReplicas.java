@@ -10,7 +10,10 @@ import java.util.function.Consumer;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The replicas of one step worker that take part in their groups: finds them, lets them act, and keeps the trouble of one from the others. Owned by the worker. */
+/**
+ * Looks up and runs the active replicas of one step worker, and isolates their failures from each other. Owned by the
+ * step worker.
+ */
 public final class ActiveReplicas {
     /** Something done to one replica; what it throws stays with that replica. */
     @FunctionalInterface

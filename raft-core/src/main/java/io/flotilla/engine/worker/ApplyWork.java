@@ -5,7 +5,7 @@ import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.ReplicaHandle;
 
-/** Apply work on its way through the pool and back to the step worker that handed it over. */
+/** An apply task that runs in the pool and then returns to the step worker that submitted it. */
 public record ApplyWork(ApplyTask task, Inbox owner) implements GroupWork {
     @Override
     public ReplicaHandle handle() {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What NodeHost orders a step worker to do. */
+/** A control command from the host to a step worker. */
 public sealed interface Control {
     /**
      * Take a replica. {@code bootstrap} is what its first start must make durable first, null on a restart; {@code waitFor} names the hosts

@@ -4,7 +4,7 @@ import io.flotilla.raft.RaftObserver;
 import io.flotilla.raft.RoleKind;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What one step worker has done since it started. Written by the worker, read by any thread. */
+/** A step worker's counters since its start. Written by the worker, read by any thread. */
 public final class Counters implements RaftObserver {
     private final AtomicLong readRounds = new AtomicLong();
     private final AtomicLong campaigns = new AtomicLong();

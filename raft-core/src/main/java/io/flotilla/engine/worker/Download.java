@@ -6,8 +6,8 @@ import io.flotilla.snapshot.IncomingSnapshot;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot that a replica's host fetches, or has begun to. Owned by the step worker, but for the {@link #file}, which is a thread's for files between hand-over and
- * report.
+ * The state of an incoming snapshot transfer. Owned by the step worker, except that {@link #file} belongs to a file I/O
+ * thread from the submission of a task until its completion event.
  */
 public final class Download {
     /** After a try that came to nothing; doubled each time. */

@@ -5,7 +5,7 @@ import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What waits in one step worker, added up by the worker about once a second and published then. Written by the worker, read by any thread. */
+/** Gauges of a step worker's pending work, published about once a second. Written by the worker, read by any thread. */
 public final class Gauges implements Backlog {
     private TreeMap<String, Long> sum = new TreeMap<>();
     private volatile SortedMap<String, Long> published = Collections.emptySortedMap();

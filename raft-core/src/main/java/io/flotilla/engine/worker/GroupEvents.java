@@ -4,7 +4,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 
-/** What groups do to this host, for whoever starts and stops its replicas. Called where user code runs. */
+/** Group events that require the host to start or stop a replica. Called on the threads that run user code. */
 public interface GroupEvents {
     /** For hosts that join no group. */
     GroupEvents NONE = new GroupEvents() {

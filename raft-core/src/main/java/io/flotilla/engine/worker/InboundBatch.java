@@ -7,7 +7,7 @@ import io.flotilla.model.Message;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What one frame brought for the groups of one step worker. Filled by the transport's thread, then immutable. */
+/** The messages of one frame for one step worker's groups. Filled by the transport thread, then immutable. */
 public final class InboundBatch {
     public final String fromHost;
     /** The log store with which that host was met last. */

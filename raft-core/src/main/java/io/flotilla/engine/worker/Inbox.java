@@ -9,10 +9,11 @@ import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What other threads hand to a step worker, and how they wake it. Any thread adds, the worker alone takes, until the {@link #end}: from then on
- * whoever adds is answered at once.
+ * A step worker's input queues and wake-up signal. Any thread may add; only the worker consumes. After {@link #end},
+ * submissions are answered immediately.
  *
- * <p>Reports and the host's orders are never dropped: they are few, or answer what the worker itself has under way. Frames and requests are bounded.
+ * <p>Events and control commands are never dropped: they are few, or bounded by the worker's own in-flight work. The
+ * frame and request queues are bounded.
  */
 public final class Inbox {
     private static final int NETWORK_CAPACITY = 4096;

@@ -1,12 +1,12 @@
 package io.flotilla.engine.worker;
 
 /**
- * A group speaks to a replica that this host does not have yet: the host was made a member.
+ * Signals that this host was added to a group: a leader sent a message to a replica that does not exist here yet.
  *
- * @param replicaId the id that the group gave to the replica here
- * @param leaderId who speaks
- * @param leaderHost its host
- * @param leaderStore the log store with which that host was met last
+ * @param replicaId the id that the group assigned to the local replica
+ * @param leaderId the sender's replica id
+ * @param leaderHost the sender's host
+ * @param leaderStore the store incarnation in that host's latest handshake
  */
 public record Invitation(
         long groupId, long groupUid, long replicaId, long leaderId, String leaderHost, long leaderStore) {}

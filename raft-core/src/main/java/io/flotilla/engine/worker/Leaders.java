@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The leaders among the replicas of one step worker: what they tell their members from time to time, and how they give up leading. Owned by the worker. */
+/**
+ * Sends the periodic messages of a step worker's leader replicas, and transfers their leadership away when needed.
+ * Owned by the step worker.
+ */
 public final class Leaders {
     private static final Logger LOG = LoggerFactory.getLogger(Leaders.class);
     private static final LocalInput HEARTBEAT_DUE = new LocalInput.HeartbeatDue();
@@ -144,7 +147,7 @@ public final class Leaders {
     void leaveForStore(long silentNs, long now) {
         if (handOver(now)) {
             LOG.warn(
-                    "the store has not answered for {} ms: leaderships are handed over",
+                    "the log store has stalled for {} ms; transferring leadership to other hosts",
                     TimeUnit.NANOSECONDS.toMillis(silentNs));
         }
         for (Replica leader : new ArrayList<>(leaders)) {

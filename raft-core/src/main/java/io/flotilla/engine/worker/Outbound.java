@@ -14,8 +14,8 @@ import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects what a turn says to each other host, so that it leaves as one frame of data, one of control messages, and one
- * flush. Owned by a step worker.
+ * Batches the outgoing messages of one event-loop iteration into one data frame and one control frame per peer, with a
+ * single flush. Owned by the step worker.
  */
 public final class Outbound {
     /** What is being written for one host. */

@@ -7,7 +7,7 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.SaveTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A save on its way through a snapshot thread and back to the step worker that handed it over. */
+/** A snapshot task that runs on a snapshot thread and then returns to the step worker that submitted it. */
 public final class SaveWork implements GroupWork {
     private final SaveTask task;
     private final SaveThreads threads;

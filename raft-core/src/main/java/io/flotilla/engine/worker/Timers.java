@@ -9,13 +9,13 @@ import org.agrona.DeadlineTimerWheel;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
- * The time of one step worker: a wheel for the deadlines of its replicas, and a few periods that all of them share. Owned by the worker.
+ * A timer wheel for replica deadlines, and a few periodic tasks that the replicas share. Owned by the step worker.
  *
- * <p>A replica has at most one timer. Deadlines move later all the time (each heartbeat); the timer is not moved with them but looks
- * again when it fires early.
+ * <p>A replica has at most one timer. Every heartbeat postpones its deadline, so the timer is not moved each time, but
+ * rechecks the deadline when it fires.
  *
- * <p>Protocol time stands still while the worker does: a turn that comes later than anything it waited for, by more than
- * {@link #STALL_NS}, moves every election deadline by its lateness, so a pause of the process starts no election.
+ * <p>Protocol time stops while the worker is stalled. If an iteration runs more than {@link #STALL_NS} late, all
+ * election deadlines are postponed by the delay, so that a process pause does not start an election.
  */
 public final class Timers {
     private static final long WHEEL_TICK_NS = 1L << 23;

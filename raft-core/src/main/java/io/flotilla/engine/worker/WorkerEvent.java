@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What other agents tell a step worker. Never dropped: each answers something that the worker itself has under way. */
+/** An event from another agent to a step worker. Never dropped: each responds to the worker's own in-flight work. */
 public sealed interface WorkerEvent {
     /** Everything in the task's batch is durable. */
     record Durable(WriteTask task) implements WorkerEvent {}

@@ -4,10 +4,7 @@ import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * One batch on its way to the log writer and back. Owned by the step worker, then by the log writer, then by the step
- * worker again, which reuses it.
- */
+/** An in-flight write batch. Ownership passes from the step worker to the log writer and back, for reuse. */
 public final class WriteTask {
     public final WriteBatch batch = new WriteBatch();
     /** What the step worker does when it is. */
