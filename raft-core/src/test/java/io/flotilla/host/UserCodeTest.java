@@ -241,7 +241,7 @@ class UserCodeTest {
 
     @Test
     void callersCodeRunsOnTheExecutorThatWasConfigured() throws Exception {
-        ExecutorService executor = Executors.newSingleThreadExecutor(run -> new Thread(run, "pending ready calls"));
+        ExecutorService executor = Executors.newSingleThreadExecutor(run -> new Thread(run, "callers"));
         List<String> threads = java.util.Collections.synchronizedList(new ArrayList<>());
         try (SoloHost solo = new SoloHost(ENGINE, executor)) {
             HangingMachine machine = new HangingMachine();
@@ -261,8 +261,8 @@ class UserCodeTest {
         // What is chained to a future that is settled already runs on the thread that chains it.
         assertThat(threads)
                 .hasSize(5)
-                .contains("pending ready calls")
-                .isSubsetOf("pending ready calls", Thread.currentThread().getName());
+                .contains("callers")
+                .isSubsetOf("callers", Thread.currentThread().getName());
         executor.shutdown();
     }
 
