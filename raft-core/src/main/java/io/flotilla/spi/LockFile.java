@@ -15,12 +15,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that one holder at a time has: how log stores and guards keep a directory to one process, and to one user in it. Its content means nothing.
+ * An exclusive file lock that restricts a directory to one process, and to one user within it. The file's contents are
+ * unused.
  *
- * <p>The lock of the operating system holds against other processes only as long as this one closes no descriptor of the file, whoever opened it (POSIX, fcntl: all locks
- * of the process on that file go with it). So a second try in this process is refused by a list, before it opens anything.
+ * <p>POSIX releases a process's locks on a file when it closes any descriptor of that file. A second attempt in the
+ * same process is therefore rejected before it opens the file.
  *
- * <p>Thread-safe. Blocks for the file system only; nobody waits for a lock.
+ * <p>Thread safe and unaffected by interrupts. Blocks on file I/O, but never waits for a lock.
  */
 public final class LockFile implements AutoCloseable {
     /** Files that are held in this process. Guarded by itself. */
@@ -35,12 +36,12 @@ public final class LockFile implements AutoCloseable {
     }
 
     /**
-     * Takes the lock, making the file if needed.
+     * Acquires the lock, creating the file if needed.
      *
-     * @param file must be no symbolic link; its directory exists
-     * @param attributes of the file if it is made
-     * @return null if another process has it, or somebody in this one
-     * @throws IOException if the file cannot be made or opened, or its file system knows no locks; nothing is held then
+     * @param file a path in an existing directory; must not be a symbolic link
+     * @param attributes attributes of a newly created file
+     * @return null if this or another process already holds the lock
+     * @throws IOException if the file cannot be created, opened or locked; no lock is held then
      */
     public static @Nullable LockFile tryLock(Path file, FileAttribute<?>... attributes) throws IOException {
         synchronized (HELD) {
@@ -79,7 +80,7 @@ public final class LockFile implements AutoCloseable {
         return key != null ? key : file.toRealPath();
     }
 
-    /** Gives the lock back. May be called again. */
+    /** Releases the lock. Idempotent. */
     @Override
     public void close() throws IOException {
         synchronized (HELD) {

@@ -58,7 +58,8 @@ final class DiskCommitFiles implements CommitFiles {
         long needed = (long) ROOM * COUNT * fileBytes;
         long free = Files.getFileStore(directory).getUsableSpace();
         if (free < needed) {
-            throw new IOException(directory + ": commit files need " + needed + " bytes of free disk, found " + free);
+            throw new IOException(
+                    directory + ": the write-ahead log needs " + needed + " bytes of free disk, found " + free);
         }
         try {
             for (int file = 0; file < COUNT; file++) {

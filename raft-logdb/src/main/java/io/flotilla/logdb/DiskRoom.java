@@ -8,8 +8,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a full disk from a broken one when a write into one directory has failed. LMDB calls a write that the system took in part an input/output error, and of a
- * quota the free space says nothing: another write does. Any thread.
+ * Distinguishes a full disk from an I/O failure after a write has failed. LMDB reports a partial write as EIO, and free
+ * space does not reflect quotas, so this class also tries a test write. Thread safe.
  */
 public final class DiskRoom {
     private static final int EIO = 5;
@@ -28,12 +28,12 @@ public final class DiskRoom {
     /** When there was last no room. */
     private volatile long missingNs = System.nanoTime() - NEW_SPACE_NS;
 
-    /** Nothing is looked at before a write fails. */
+    /** Creates a checker for {@code directory}, without accessing the disk. */
     public DiskRoom(Path directory) {
         this.directory = directory;
     }
 
-    /** True if LMDB failed with {@code code}, a number of the system, for want of room. Blocks for the disk; leaves nothing there. */
+    /** Returns whether LMDB's failure with errno {@code code} was caused by a lack of space. Blocks on disk I/O. */
     public boolean isMissing(int code) {
         if (note(code == ENOSPC || code == SystemErrors.EDQUOT || (code == EIO && isUsedUp()))) {
             return true;

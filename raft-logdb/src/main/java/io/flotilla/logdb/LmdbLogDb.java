@@ -13,14 +13,16 @@ import io.flotilla.spi.LogDbFactory;
 import java.nio.file.Path;
 
 /**
- * The log store that ships: a journal in an LMDB environment. Needs the JVM flags that the README names.
+ * The standard log store, backed by LMDB. The JVM needs {@code --add-opens} for {@code java.nio}, {@code sun.nio.ch}
+ * and {@code jdk.internal.misc} of {@code java.base}.
  *
- * <p>A store is a directory of its own with {@code data.mdb}, {@code lock.mdb}, {@code store.lock} and two commit files, readable by its owner alone.
+ * <p>A store needs its own directory, and creates files that only their owner can read. Interrupting a caller does not
+ * affect an open store.
  */
 public final class LmdbLogDb {
     private LmdbLogDb() {}
 
-    /** A factory that opens the store in a directory, making it where there is none. The data is durable when {@code save} returns. */
+    /** Returns a factory that opens or creates the store in a directory. Data is durable when {@code save} returns. */
     public static LogDbFactory factory() {
         return directory ->
                 open(directory, LmdbStore.MAP_BYTES, Compactor.Effort.DEFAULT, CommitFileStore.Limits.DEFAULT);

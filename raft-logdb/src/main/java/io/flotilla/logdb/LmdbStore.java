@@ -223,7 +223,9 @@ final class LmdbStore implements OrderedStore {
             return new StoreFullException(name + ": the disk is full", e);
         }
         return new LogDbException(
-                Reason.FENCED, name + ": a write or flush failed, nothing more is written: " + e.getMessage(), e);
+                Reason.FENCED,
+                name + ": a write or flush failed, so the store accepts no more writes: " + e.getMessage(),
+                e);
     }
 
     /** Flags and figures for tests. */
@@ -290,7 +292,7 @@ final class LmdbStore implements OrderedStore {
             ReaderSlots.prepare(directory, MAX_SLOTS);
         } catch (IOException | LmdbException e) {
             throw new LogDbException(
-                    Reason.UNUSABLE, directory + ": a store cannot be made or opened in it: " + e.getMessage(), e);
+                    Reason.UNUSABLE, directory + ": cannot create or open a log store: " + e.getMessage(), e);
         }
         for (long bytes = mapBytes; ; bytes /= 4) {
             try {
@@ -299,7 +301,8 @@ final class LmdbStore implements OrderedStore {
                         .setMaxReaders(MAX_SLOTS)
                         .open(directory.toFile(), FILE_MODE, FLAGS);
             } catch (Env.FileInvalidException | Env.VersionMismatchException e) {
-                throw StoreHeader.foreign(directory.resolve(FILE).toString(), "a file that LMDB does not know");
+                throw StoreHeader.foreign(
+                        directory.resolve(FILE).toString(), "a file that is not in a supported LMDB format");
             } catch (LmdbNativeException e) {
                 if (e.getResultCode() != ENOMEM || bytes / 4 < LEAST_MAP_BYTES) {
                     throw new LogDbException(

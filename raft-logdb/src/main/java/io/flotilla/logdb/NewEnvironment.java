@@ -15,12 +15,9 @@ import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 
 /**
- * Makes the data file of an LMDB environment whole before it has its name: of a log store, or of a state machine that keeps its state in one. LMDB writes the first pages of a new file without a flush: after a power failure it could
- * be there in part, and would be refused for ever as a file of somebody else.
- *
- * <pre>
- *   new.mdb written ── flushed ── renamed to data.mdb ── the directory and those above it flushed
- * </pre>
+ * Creates an LMDB data file atomically, for a log store or a state machine. LMDB does not sync the first pages of a new
+ * file, so a power failure could leave one that never opens. This class writes {@code new.mdb}, syncs and renames it,
+ * and syncs the directory and its parents.
  */
 public final class NewEnvironment {
     /** The file while it is being made: nothing in it counts. */
@@ -32,12 +29,13 @@ public final class NewEnvironment {
     private NewEnvironment() {}
 
     /**
-     * Makes an empty environment in a directory that has none, and makes its name durable in any case: who opened it before may have ended before that.
-     * What is in the file may not be durable either, until the opened environment was told to sync. Nobody else uses the directory. Blocks for the disk.
+     * Creates an empty environment if there is none. Always syncs the directory, since a previous process may have died
+     * before doing so. For the same reason, sync the environment after opening it. The caller must have exclusive use
+     * of the directory. Blocks on disk I/O.
      *
-     * @param name of the data file
-     * @param mode of a new file
-     * @throws org.lmdbjava.LmdbException it cannot be made
+     * @param name name of the data file
+     * @param mode POSIX permissions of a new file
+     * @throws org.lmdbjava.LmdbException if the environment cannot be created
      */
     public static void makeIfAbsent(Path directory, String name, int mode) throws IOException {
         if (!Files.exists(directory.resolve(name), LinkOption.NOFOLLOW_LINKS)) {

@@ -16,8 +16,8 @@ import org.lmdbjava.EnvFlags;
 import org.lmdbjava.LmdbNativeException;
 
 /**
- * The file in which LMDB notes who reads an environment: a head, and a slot for each reader of any process. A slot keeps the pages that its reader
- * may see from being used again.
+ * Maintains LMDB's reader table, {@code lock.mdb}, which has one slot per reader in any process. An occupied slot
+ * prevents reuse of the pages that its reader can see.
  */
 public final class ReaderSlots {
     static final String FILE = "lock.mdb";
@@ -31,14 +31,13 @@ public final class ReaderSlots {
     private ReaderSlots() {}
 
     /**
-     * Makes the slots ready for an opening of the environment in {@code directory}, which has its data file; to be called before each, while this
-     * process does not have it open.
-     * Afterwards no slot is held by a process that is gone, and none needs space: LMDB would leave holes in the file and touch them through a map, which
-     * on a full disk ends the process. Where a disk would need space for them again and again (btrfs) they are kept in memory, behind a link.
+     * Clears the slots of dead processes and allocates the table's disk space. LMDB would map a sparse file, which
+     * crashes the process on a full disk. On btrfs, where overwrites need space too, the table becomes a link into
+     * shared memory. Call this before each open, when the data file exists and this process does not have it open.
      *
-     * @param count slots that LMDB is going to be asked for; while another process has the environment open they stay as many as there are
-     * @throws IOException there is no space for them, or another process passes for this one
-     * @throws org.lmdbjava.LmdbException the environment cannot be opened
+     * @param count the environment's maximum number of readers; ignored while another process has it open
+     * @throws IOException if the disk is full, or a reader in another container has this process's PID
+     * @throws org.lmdbjava.LmdbException if the environment cannot be opened
      */
     public static void prepare(Path directory, int count) throws IOException {
         int bytes = HEAD_BYTES + count * SLOT_BYTES;
@@ -56,8 +55,9 @@ public final class ReaderSlots {
     }
 
     /**
-     * Gives back what {@link #prepare} took outside the directory, unless another process has the environment open; to be called when this one has closed it. A
-     * process that was killed leaves some ten thousand bytes of memory taken until the next opening was closed, or the machine starts anew.
+     * Frees the shared memory taken by {@link #prepare}, unless another process has the environment open. Call this
+     * after closing the environment. After a kill, some tens of kilobytes stay allocated until the next release or a
+     * reboot.
      */
     public static void release(Path directory) {
         try {
@@ -115,8 +115,9 @@ public final class ReaderSlots {
         } catch (LmdbNativeException e) {
             if (ID_TAKEN.contains(e.getResultCode())) {
                 throw new IOException(
-                        directory + " is read by a process of another container that has the same id as this one, "
-                                + ProcessHandle.current().pid() + ": end it, or give one of them another id",
+                        directory + " is being read by a process in another container with the same PID as this one, "
+                                + ProcessHandle.current().pid()
+                                + ": stop that process, or run one of them with a different PID",
                         e);
             }
             throw e;

@@ -40,7 +40,7 @@ final class StoreDirectory {
         try {
             refuseLinks(path);
             if (Files.exists(path) && !Files.isDirectory(path)) {
-                throw new LogDbException(Reason.UNUSABLE, path + " is not a directory: name another one");
+                throw new LogDbException(Reason.UNUSABLE, path + " is not a directory: choose another path");
             }
             Files.createDirectories(path, ownerOnly("rwx------"));
             if (!Files.isWritable(path)) {
@@ -79,7 +79,8 @@ final class StoreDirectory {
                 path.resolve(DiskCommitFiles.UNFINISHED))) {
             if (Files.isSymbolicLink(each) && !SlotsInMemory.isLink(each, SlotsInMemory.MEMORY)) {
                 throw new LogDbException(
-                        Reason.UNUSABLE, each + " is a symbolic link: a store has to be where its path says");
+                        Reason.UNUSABLE,
+                        each + " is a symbolic link: the log store does not follow links; use the real path");
             }
         }
     }
@@ -105,7 +106,7 @@ final class StoreDirectory {
         LockFile lock = LockFile.tryLock(path.resolve(LOCK), ownerOnly("rw-------"));
         if (lock == null) {
             throw new LogDbException(
-                    Reason.UNUSABLE, path + " is in use by this or another process: stop that one first");
+                    Reason.UNUSABLE, path + " is in use by this or another process: stop the host that uses it first");
         }
         return new StoreDirectory(path, lock);
     }

@@ -39,8 +39,8 @@ final class StoreDisk {
             throw new LogDbException(
                     Reason.UNUSABLE,
                     directory + ": no mount point is known for it (" + e.getMessage()
-                            + "), as in a chroot: mount /proc in it, and before that its root on itself (mount --bind"
-                            + " ROOT ROOT)",
+                            + "), as in a chroot: bind-mount the chroot on itself (mount --bind"
+                            + " ROOT ROOT), then mount /proc inside it",
                     e);
         }
         String problem = isMade ? null : remote(type);
@@ -54,7 +54,7 @@ final class StoreDisk {
     static @Nullable String remote(String type) {
         return REMOTE.contains(type.toLowerCase(Locale.ROOT))
                 ? " is on a network file system (" + type
-                        + "), where maps and locks of files do not hold: name a directory on a disk of this machine"
+                        + "), where memory maps and file locks are unreliable: use a local disk"
                 : null;
     }
 
@@ -70,7 +70,7 @@ final class StoreDisk {
                     "the native library of LMDB cannot be loaded from the temporary directory "
                             + System.getProperty("lmdbjava.extract.dir", System.getProperty("java.io.tmpdir"))
                             + ", where it is unpacked (" + reason
-                            + "): name one that is there, writable and not mounted noexec, with -Djava.io.tmpdir",
+                            + "): set -Djava.io.tmpdir to an existing, writable directory that is not mounted noexec",
                     e);
         }
     }

@@ -50,7 +50,7 @@ class BadDirectoryTest {
     void aDirectoryOfOtherFilesIsForeign() throws IOException {
         Files.writeString(directory.resolve("notes.txt"), "mine");
 
-        refused(Reason.FOREIGN, "notes.txt", "name another directory");
+        refused(Reason.FOREIGN, "notes.txt", "choose another directory");
         assertThat(directory).isDirectoryContaining("glob:**/notes.txt");
         assertThat(directory.toFile().list()).hasSize(1);
     }
@@ -65,7 +65,7 @@ class BadDirectoryTest {
 
     @Test
     void aNetworkFileSystemIsRefusedInWords() {
-        assertThat(StoreDisk.remote("nfs4")).contains("network file system (nfs4)", "a disk of this machine");
+        assertThat(StoreDisk.remote("nfs4")).contains("network file system (nfs4)", "a local disk");
         assertThat(StoreDisk.remote("ext4")).isNull();
     }
 
@@ -192,7 +192,7 @@ class BadDirectoryTest {
             put(env, "theirs", "value");
         }
 
-        refused(Reason.FOREIGN, "something else");
+        refused(Reason.FOREIGN, "another application's LMDB database");
         try (Env<DirectBuffer> env = environment();
                 Txn<DirectBuffer> txn = env.txnRead()) {
             assertThat(env.openDbi((byte[]) null).get(txn, utf8("theirs"))).isNotNull();

@@ -79,7 +79,7 @@ class StoppedHostTest {
         try (NodeHost host = NodeHost.open(config("a"))) {
             assertThatExceptionOfType(FlotillaException.InvalidRequest.class)
                     .isThrownBy(() -> host.startReplica(founding("a"), CounterMachine.factory()))
-                    .withMessageContaining("has removed its replica 1");
+                    .withMessageContaining("replica 1 of group 1 was removed");
         }
     }
 }

@@ -68,7 +68,8 @@ final class Acceptor {
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             context.stats.count(CloseReason.IO);
-            context.quietLog.warn("accepting connections failed and pauses: " + ConnectionHandler.words(cause));
+            context.quietLog.warn(
+                    "accepting connections failed; retrying in one second: " + ConnectionHandler.words(cause));
             ctx.fireExceptionCaught(cause);
         }
     }

@@ -55,8 +55,8 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
             if (!belongs(secret, chain[0].getPublicKey())) {
                 throw new TransportException(
                         "tls.key " + files.key() + " is not the key of the certificate in " + files.certificate()
-                                + " (of " + chain[0].getSubjectX500Principal() + ", which ends at " + end
-                                + "): give the two that were made together",
+                                + " (of " + chain[0].getSubjectX500Principal() + ", which expires at " + end
+                                + "): use a matching certificate and key",
                         null);
             }
             return new CertificateFiles(Pem.certificates(ca), chain, secret, end);
@@ -85,7 +85,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
     static TransportException unusable(NettyTransportConfig.TlsFiles files, Exception cause) {
         return new TransportException(
                 "the TLS files " + files.ca() + ", " + files.certificate() + ", " + files.key()
-                        + " cannot be used (PEM; the key PKCS#8 without a password): " + cause.getMessage(),
+                        + " cannot be used (expected PEM, with an unencrypted PKCS#8 key): " + cause.getMessage(),
                 cause);
     }
 
@@ -97,7 +97,8 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
             if (now.isAfter(end) || now.isBefore(begin)) {
                 throw new TransportException(
                         "tls.cert " + file + ": the certificate of " + each.getSubjectX500Principal()
-                                + (now.isAfter(end) ? " ended at " + end : " begins at " + begin) + ", and it is "
+                                + (now.isAfter(end) ? " expired at " + end : " is not valid before " + begin)
+                                + ", and it is "
                                 + now + " now: renew it, or correct the clock",
                         null);
             }

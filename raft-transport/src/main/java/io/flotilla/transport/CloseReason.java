@@ -1,32 +1,32 @@
 package io.flotilla.transport;
 
-/** Why a connection was closed or refused; counted each. */
+/** Why a connection was closed or refused. See {@link NettyTransport#closeCounts}. */
 public enum CloseReason {
-    /** Bytes that are no frame, or no frame that may come here. */
+    /** The peer sent a malformed or unexpected frame. */
     BAD_FRAME,
-    /** One side would not talk to the other. */
+    /** One side rejected the other's handshake. */
     HANDSHAKE_REFUSED,
-    /** No handshake in time. */
+    /** The handshake timed out. */
     HANDSHAKE_TIMEOUT,
-    /** A frame that began did not end in time, or bytes that waited did not move. */
+    /** A partial frame was not completed in time, or the peer stopped reading. */
     STALLED,
-    /** Nothing came any more from a host that says now and then that it lives. */
+    /** The peer's keepalives stopped arriving. */
     SILENT,
     /** More connections than allowed. */
     TOO_MANY,
     /** TLS failed: no certificate, a wrong one, or not TLS at all. */
     TLS,
-    /** The network: reset, unreachable, refused. */
+    /** A network error, such as a reset or a refused connection. */
     IO,
-    /** No memory was left for what it sent. */
+    /** There was no memory for received data. */
     NO_MEMORY,
     /** The other side closed. */
     PEER_CLOSED,
     /** The same host connected again. */
     SUPERSEDED,
-    /** The address book no longer says so. */
+    /** The peer's address changed. */
     ADDRESS_CHANGED,
-    /** Our own code threw. */
+    /** Flotilla threw an unexpected exception. */
     INTERNAL,
     /** This transport was closed. */
     SHUTDOWN

@@ -118,9 +118,9 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     /** Looks for a peer that is too slow. Called now and then. */
     void sweep(long nowNs) {
         if (!accepted && nowNs - openedAtNs > context.handshakeTimeoutNs) {
-            close(CloseReason.HANDSHAKE_TIMEOUT, "no handshake in time");
+            close(CloseReason.HANDSHAKE_TIMEOUT, "the handshake timed out");
         } else if (partialKnown && nowNs - partialSinceNs > context.frameTimeoutNs) {
-            close(CloseReason.STALLED, "a frame began and did not end in time");
+            close(CloseReason.STALLED, "timed out waiting for the rest of a frame");
         }
     }
 
@@ -199,14 +199,14 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     public final void onFrame(FrameType type, UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
         delivered = true;
         if (accepted && type == FrameType.HANDSHAKE) {
-            throw new BadFrameException("a second handshake");
+            throw new BadFrameException("received a second handshake");
         }
         if (accepted && type != FrameType.HANDSHAKE_REFUSED) { // the other side may refuse what this one has accepted
             onDataFrame(buffer, offset, length);
             return;
         }
         if (!secured) {
-            throw new BadFrameException("a frame before TLS was done");
+            throw new BadFrameException("received a frame before the TLS handshake completed");
         }
         try {
             onHandshakeFrame(type, buffer, offset, length);
@@ -265,7 +265,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
 
     private void internal(Throwable cause) {
         if (cause instanceof OutOfMemoryError) {
-            close(CloseReason.NO_MEMORY, "no memory is left for it: " + words(cause));
+            close(CloseReason.NO_MEMORY, "out of memory: " + words(cause));
             return;
         }
         context.internalError(describe(), cause);

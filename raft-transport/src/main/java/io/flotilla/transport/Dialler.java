@@ -92,7 +92,7 @@ final class Dialler implements AutoCloseable {
                 tell(loop, whenDone, found, problem);
             });
         } catch (RejectedExecutionException e) {
-            whenDone.done(List.of(), "too many names wait to be looked up");
+            whenDone.done(List.of(), "too many pending DNS lookups");
         }
     }
 

@@ -5,11 +5,11 @@ import io.netty.util.internal.PlatformDependent;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Memory outside the heap that queues to other hosts and bodies of requests may hold together: half of what the JVM may use ({@code -XX:MaxDirectMemorySize}, by
- * default as much as the heap). The other half is for what is on its way through sockets, the log store, snapshots, and the gaps in Netty's pools.
+ * The direct memory budget for send queues and request bodies: half of {@code -XX:MaxDirectMemorySize}, which defaults
+ * to the heap size. The other half is left for socket I/O, the log store, snapshots and fragmentation in Netty's pools.
  *
- * <p>Each queue, and each server with all its bodies, has a {@link Share}. None may hold more than it leaves to the others, so that a host that does not read, or a
- * flood of uploads, fills its own share and nobody else's. Thread safe.
+ * <p>Each queue or server has a {@link Share}, which may not hold more than remains free. A slow peer or a flood of
+ * uploads therefore cannot starve the others. Thread safe.
  */
 public final class DirectMemory {
     /** With less a few large frames would be all that fits. */
@@ -27,7 +27,7 @@ public final class DirectMemory {
         this.limitBytes = jvmBytes / 2;
     }
 
-    /** That of this process. */
+    /** Returns the budget shared by all hosts in this JVM. */
     public static DirectMemory ofJvm() {
         return OF_JVM;
     }
@@ -37,38 +37,39 @@ public final class DirectMemory {
         if (jvmBytes < LEAST_JVM_BYTES) {
             throw new TransportException(
                     "this JVM may use " + jvmBytes
-                            + " bytes of memory outside the heap, and the network needs at least " + LEAST_JVM_BYTES
+                            + " bytes of direct memory, but the transport needs at least " + LEAST_JVM_BYTES
                             + ": start it with -XX:MaxDirectMemorySize=64m, or with a larger heap",
                     null);
         }
     }
 
-    /** What all shares may hold together, in bytes. */
+    /** Returns the limit for all shares together, in bytes. */
     public long limitBytes() {
         return limitBytes;
     }
 
-    /** What all shares hold now, in bytes. */
+    /** Returns the bytes currently reserved by all shares. */
     public long heldBytes() {
         return heldBytes.get();
     }
 
-    /** A share that holds nothing yet. What it takes has to be given back before it is forgotten. */
+    /** Creates an empty share. Return all its memory before discarding it. */
     public Share share() {
         return new Share();
     }
 
-    /** What one queue, or one server, holds. Thread safe. */
+    /** The memory reserved by one queue or server. Thread safe. */
     public final class Share {
         private final AtomicLong mine = new AtomicLong();
 
         private Share() {}
 
         /**
-         * Asks for memory before it is allocated. Does not block.
+         * Reserves memory before it is allocated. Does not block.
          *
-         * @param bytes at least 0, which is always there
-         * @return false, and nothing is held, if this share would hold more than is left to all others: refuse what needs it, as with a full queue
+         * @param bytes at least 0; reserving 0 always succeeds
+         * @return false, reserving nothing, if this share would hold more than remains free; treat that like a full
+         *     queue
          */
         public boolean take(long bytes) {
             return take(bytes, 1);
@@ -95,7 +96,7 @@ public final class DirectMemory {
             return false;
         }
 
-        /** Gives back what was taken, once it is released. */
+        /** Returns reserved bytes to the budget. Call it after freeing the memory. */
         public void give(long bytes) {
             mine.addAndGet(-bytes);
             heldBytes.addAndGet(-bytes);

@@ -125,7 +125,7 @@ final class FrameAssembler {
         int length = FrameCodec.checkHeader(view, at);
         FrameType type = FrameCodec.type(view, at);
         if (!handshakeDone && type != FrameType.HANDSHAKE && type != FrameType.HANDSHAKE_REFUSED) {
-            throw new BadFrameException("a connection begins with a HANDSHAKE frame, found type "
+            throw new BadFrameException("a connection must begin with a HANDSHAKE frame, found type "
                     + (view.getByte(at + FrameCodec.TYPE_OFFSET) & 0xFF));
         }
         return length;

@@ -29,7 +29,8 @@ final class HandshakeBytes extends ChannelInboundHandlerAdapter {
             if (bytes > MAX_BYTES) {
                 in.release();
                 connection.close(
-                        CloseReason.TLS, "TLS: more than " + MAX_BYTES + " bytes before the handshake was done");
+                        CloseReason.TLS,
+                        "TLS: more than " + MAX_BYTES + " bytes received before the handshake completed");
                 return;
             }
         }

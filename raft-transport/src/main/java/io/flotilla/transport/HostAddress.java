@@ -29,7 +29,7 @@ record HostAddress(String host, int port) {
         }
         if (host.equals("*")) {
             throw new IllegalArgumentException(
-                    "all interfaces are 0.0.0.0 for IPv4 and [::] for IPv6 too, not \"" + text + "\"");
+                    "to listen on all interfaces, use 0.0.0.0 (IPv4) or [::] (IPv4 and IPv6), not \"" + text + "\"");
         }
         String digits = text.substring(colon + 1);
         if (host.isBlank()
@@ -77,6 +77,6 @@ record HostAddress(String host, int port) {
     }
 
     private static IllegalArgumentException bad(String text) {
-        return new IllegalArgumentException("an address is host:port or [v6]:port, not \"" + text + "\"");
+        return new IllegalArgumentException("an address must be host:port or [v6]:port, not \"" + text + "\"");
     }
 }

@@ -69,14 +69,15 @@ final class InboundConnections {
             InboundHandler connection = host.getValue();
             long silentNs = connection.silentNs();
             if (silentNs > longerThanNs) {
-                connection.close(CloseReason.SILENT, "nothing comes any more: the path is broken, or the host hangs");
+                connection.close(
+                        CloseReason.SILENT, "keepalive timed out: the network is down or the peer is unresponsive");
                 told.accept(host.getKey(), silentNs);
             }
         });
     }
 
     void closeAll() {
-        all().forEach(connection -> connection.close(CloseReason.SHUTDOWN, "this host stops"));
+        all().forEach(connection -> connection.close(CloseReason.SHUTDOWN, "this host is shutting down"));
     }
 
     private List<InboundHandler> all() {

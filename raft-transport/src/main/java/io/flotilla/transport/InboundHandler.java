@@ -75,7 +75,7 @@ final class InboundHandler extends ConnectionHandler {
         String host = context.listener().accept(buffer, offset, length, null, certified);
         if (certified != null && !certified.equals(host)) {
             throw new HandshakeRefusedException(
-                    Reason.CERTIFICATE, "host " + host + " came with the certificate of " + certified);
+                    Reason.CERTIFICATE, "host " + host + " presented the certificate of " + certified);
         }
         byte[] answer = context.listener().handshake(host);
         fromHostId = host;

@@ -30,11 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries frames over TCP, with mutual TLS where it is configured. Each host dials each other one; frames flow from the
- * dialling to the accepting end. One event loop does all input and output and calls the listener, never twice at once.
+ * A TCP transport with optional mutual TLS. Each pair of hosts has two connections, one per direction. One event loop
+ * does all I/O and calls the listener, so listener calls never overlap.
  *
- * <p>Nothing that a peer sends or fails to send costs more than that peer's connection: every limit is in
- * {@link TransportLimits}, every closed connection is counted by {@link CloseReason}.
+ * <p>A faulty peer loses only its own connections. {@link TransportLimits} sets the limits, and {@link #closeCounts}
+ * counts closed connections.
  */
 public final class NettyTransport implements Transport {
     private static final Logger LOGGER = LoggerFactory.getLogger(NettyTransport.class);
@@ -87,7 +87,7 @@ public final class NettyTransport implements Transport {
         this.lookedNs = context.clock.nanoTime();
     }
 
-    /** Makes transports with these settings. */
+    /** Returns a factory for transports with these settings. */
     public static TransportFactory factory(NettyTransportConfig config) {
         return factory(config, InetAddress::getAllByName);
     }
@@ -136,7 +136,7 @@ public final class NettyTransport implements Transport {
     @Override
     public synchronized void start(TransportListener listener) throws TransportException {
         if (started || closed) {
-            throw new TransportException("a transport is started once", null);
+            throw new TransportException("the transport was already started or closed", null);
         }
         if (addressProblem != null) {
             throw new TransportException(addressProblem, null);
@@ -158,7 +158,10 @@ public final class NettyTransport implements Transport {
                         Math.min(context.limits.handshakeTimeoutMs(), context.limits.frameTimeoutMs()) / 4));
         unwatched(loop.scheduleWithFixedDelay(this::sweep, sweepMs, sweepMs, TimeUnit.MILLISECONDS));
         LOGGER.info(
-                "host {} listens on {} ({})", context.hostId, localAddress(), tls == null ? "plaintext" : "mutual TLS");
+                "host {} is listening on {} ({})",
+                context.hostId,
+                localAddress(),
+                tls == null ? "plaintext" : "mutual TLS");
         applyAddresses();
     }
 
@@ -172,15 +175,15 @@ public final class NettyTransport implements Transport {
             found = dialler.lookUp(listenAddress.host());
         } catch (UnknownHostException e) {
             throw new TransportException(
-                    "host " + context.hostId + " cannot listen on " + listenAddress + ", which leads nowhere: "
+                    "host " + context.hostId + " cannot listen on " + listenAddress + ", which cannot be resolved: "
                             + e.getMessage(),
                     e);
         }
         if (found.isLoopbackAddress() && !listenAddress.isLoopback()) {
             // Debian gives a machine's own name to 127.0.1.1.
             listenWarning = "host " + context.hostId + " listens on " + found.getHostAddress()
-                    + ", where no other machine reaches it: that is where " + listenAddress.host()
-                    + " leads on this one (/etc/hosts); listen on its address in the network, or on 0.0.0.0 and"
+                    + ", which other machines cannot reach, because " + listenAddress.host()
+                    + " resolves to it locally (/etc/hosts); listen on the network address, or on 0.0.0.0 and"
                     + " advertise "
                     + listenAddress.host();
             LOGGER.warn("{}", listenWarning);
@@ -189,10 +192,11 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * {@inheritDoc} This host's own entry is not dialled. Before {@link #start} a bad address book is told by {@code start}.
+     * {@inheritDoc} This host's own entry is not dialled. Invalid addresses set before {@link #start} make
+     * {@code start} fail.
      *
-     * @throws IllegalArgumentException once started: if an address does not parse, or plaintext would leave the machine unasked;
-     *     the former addresses stay
+     * @throws IllegalArgumentException after start, if an address is malformed or may not be used without TLS; the
+     *     previous addresses stay in use
      */
     @Override
     public void setAddresses(Map<String, String> hostIdToAddress) {
@@ -201,7 +205,10 @@ public final class NettyTransport implements Transport {
         setAllAddresses(all);
     }
 
-    /** {@inheritDoc} Otherwise as {@link #setAddresses}. Names are looked up anew whenever they are dialled, and all that they lead to is tried. */
+    /**
+     * {@inheritDoc} Validates like {@link #setAddresses}. Names are resolved on every attempt, and each resulting
+     * address is tried.
+     */
     @Override
     public synchronized void setAllAddresses(Map<String, List<String>> hostIdToAddresses) {
         SortedMap<String, List<HostAddress>> parsed = new TreeMap<>();
@@ -236,9 +243,9 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Begins another server of this process on the transport's event loops, where the engine's step workers run too unless told otherwise: what it takes reaches
-     * them without a change of threads. Its handlers must not block, for the protocol waits meanwhile. Bind it after {@link #start} and close it before the
-     * transport.
+     * Returns a bootstrap for an application server on the transport's event loops. The engine's step workers run there
+     * by default, so requests reach them without a thread switch. Handlers must not block, or Raft stalls. Bind the
+     * server after {@link #start} and close it before the transport.
      */
     public ServerBootstrap serverOnLoops() {
         return loops.server();
@@ -248,7 +255,7 @@ public final class NettyTransport implements Transport {
     public String localAddress() {
         Channel bound = server;
         if (bound == null || !(bound.localAddress() instanceof InetSocketAddress real)) {
-            throw new IllegalStateException("the transport does not listen");
+            throw new IllegalStateException("the transport is not listening");
         }
         return new HostAddress(listenAddress.host(), real.getPort()).toString();
     }
@@ -277,7 +284,9 @@ public final class NettyTransport implements Transport {
         return context.stats.closeCounts();
     }
 
-    /** {@inheritDoc} Agents hosted on its event loop are closed first. On the event loop itself it does not wait. */
+    /**
+     * {@inheritDoc} Stops the hosted agents first. Waits even if interrupted, but not when called on the event loop.
+     */
     @Override
     public void close() {
         synchronized (this) {
@@ -382,7 +391,7 @@ public final class NettyTransport implements Transport {
 
     private static String plaintextRefusal(String what) {
         return "plaintext is for loopback addresses only, and " + what
-                + " is not one: configure TLS (ca, certificate, key), or say insecure";
+                + " is not one: configure TLS (ca, certificate, key), or set insecure";
     }
 
     private void onLoopAndWait(Runnable task) {

@@ -4,33 +4,31 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of a {@link NettyTransport}. Three ways to be: with TLS; {@code insecure}, which says that one knows; or neither,
- * which is plaintext and refused unless the listening address and all others are loopback addresses.
+ * Settings of a {@link NettyTransport}. Without TLS, only loopback addresses are allowed unless {@code insecure} is
+ * set.
  *
  * @param tls PEM files for mutual TLS 1.3; null for plaintext
- * @param insecure plaintext is wanted although addresses are not loopback; contradicts {@code tls}
- * @param eventLoopThreads threads of the transport, within 1..64: the first carries all connections, agents are spread
- *     over all of them
- * @param limits sizes and times
+ * @param insecure allows plaintext on any address; cannot be combined with {@code tls}
+ * @param eventLoopThreads number of threads, 1..64; the first handles all connections, and agents are spread over all
+ * @param limits size limits and timeouts
  */
 public record NettyTransportConfig(
         @Nullable TlsFiles tls, boolean insecure, int eventLoopThreads, TransportLimits limits) {
     private static final int MAX_THREADS = 64;
 
     /**
-     * PEM files. They are read when the transport is made, and about a minute after they were replaced, for connections from then on.
+     * PEM files, read when the transport is created. Replaced files are used for new connections within about a minute.
      *
-     * @param ca certificates that peers' certificates must lead to
-     * @param certificate this host's certificate, with what leads to the CA behind it; names the host as
-     *     {@code flotilla://<deployment>/<hostId>} in a subject alternative name of type URI, and its addresses in those of type
-     *     DNS or IP
-     * @param key its private key, PKCS#8, not encrypted
+     * @param ca the CA certificates that peers must chain to
+     * @param certificate this host's certificate, followed by any intermediates. It needs the URI subject alternative
+     *     name (SAN) {@code flotilla://<deployment>/<hostId>}, and DNS or IP SANs for its addresses
+     * @param key the private key, as unencrypted PKCS#8
      */
     public record TlsFiles(Path ca, Path certificate, Path key) {}
 
     public NettyTransportConfig {
         if (tls != null && insecure) {
-            throw new IllegalArgumentException("tls and insecure contradict one another: choose one");
+            throw new IllegalArgumentException("tls and insecure are mutually exclusive: choose one");
         }
         if (eventLoopThreads < 1 || eventLoopThreads > MAX_THREADS) {
             throw new IllegalArgumentException(
@@ -43,7 +41,7 @@ public record NettyTransportConfig(
         return new NettyTransportConfig(null, false, 1, TransportLimits.DEFAULT);
     }
 
-    /** Plaintext between any addresses: whoever reaches the port can be any host. */
+    /** Plaintext on any address. Anyone who can reach the port can impersonate any host. */
     public static NettyTransportConfig plaintext() {
         return new NettyTransportConfig(null, true, 1, TransportLimits.DEFAULT);
     }
@@ -53,12 +51,12 @@ public record NettyTransportConfig(
         return new NettyTransportConfig(new TlsFiles(ca, certificate, key), false, 1, TransportLimits.DEFAULT);
     }
 
-    /** The same with another number of threads. */
+    /** Returns a copy with the given number of event loop threads, 1..64. */
     public NettyTransportConfig withEventLoopThreads(int threads) {
         return new NettyTransportConfig(tls, insecure, threads, limits);
     }
 
-    /** The same with other limits. */
+    /** Returns a copy with the given limits. */
     public NettyTransportConfig withLimits(TransportLimits newLimits) {
         return new NettyTransportConfig(tls, insecure, eventLoopThreads, newLimits);
     }

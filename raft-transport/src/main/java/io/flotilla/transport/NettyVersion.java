@@ -54,9 +54,9 @@ final class NettyVersion {
     private static TransportException refusal(String found, @Nullable LinkageError cause) {
         return new TransportException(
                 "this program has " + found + ", and Flotilla needs " + MAJOR + "." + MINOR
-                        + " or later of every part: import one io.netty:netty-bom of such a version in the build (mvn"
-                        + " dependency:tree says who asks for another), or use flotilla-raft-transport-shaded, which"
-                        + " has its own",
+                        + " or later of every Netty module: import one io.netty:netty-bom of such a version in the build (mvn"
+                        + " dependency:tree shows which dependency needs the older one), or use flotilla-raft-transport-shaded, which"
+                        + " bundles its own Netty",
                 cause);
     }
 }

@@ -35,7 +35,7 @@ final class OutboundHandler extends ConnectionHandler {
         try {
             lifeSign = LifeSign.of(handshake);
         } catch (BadFrameException e) {
-            throw new IllegalStateException("the handshake of this host is none", e);
+            throw new IllegalStateException("this host produced an invalid handshake", e);
         }
         ByteBuf out = channel().alloc().buffer(handshake.length).writeBytes(handshake);
         unwatched(channel().writeAndFlush(out, channel().voidPromise()));
@@ -67,7 +67,7 @@ final class OutboundHandler extends ConnectionHandler {
 
     @Override
     void onDataFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
-        throw new BadFrameException("frames flow from the dialling to the accepting end only");
+        throw new BadFrameException("received a data frame on an outbound connection");
     }
 
     @Override

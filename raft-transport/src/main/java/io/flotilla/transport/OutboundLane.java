@@ -139,7 +139,7 @@ final class OutboundLane {
             redial.cancel(false);
         }
         if (connection != null) {
-            connection.close(CloseReason.SHUTDOWN, "this host stops or forgets the other");
+            connection.close(CloseReason.SHUTDOWN, "this host is shutting down or no longer needs the peer");
         }
         lastProblem = "closed";
         outbox.close();
@@ -152,7 +152,7 @@ final class OutboundLane {
         }
         connection.sweep(nowNs);
         if (up != null && stall.restsNs(up, nowNs) > context.frameTimeoutNs) {
-            connection.close(CloseReason.STALLED, hostId + " does not read what waits for it");
+            connection.close(CloseReason.STALLED, hostId + " has stopped reading from the connection");
         } else if (up != null && nowNs - saidAliveNs >= context.lifeSignNs) {
             saidAliveNs = nowNs;
             connection.sayAlive();
@@ -162,7 +162,7 @@ final class OutboundLane {
     /** Nothing has come from the host for {@code silentNs}: a connection that is older than that leads nowhere either, and another way is looked for. */
     void onSilence(long silentNs, long nowNs) {
         if (connection != null && up != null && nowNs - upSinceNs > silentNs) {
-            connection.close(CloseReason.SILENT, hostId + " has fallen silent");
+            connection.close(CloseReason.SILENT, hostId + " has stopped sending keepalives");
         }
     }
 

@@ -45,7 +45,7 @@ final class PeerCertificate {
             String hostId = uri.substring(prefix.length());
             if (found != null && !found.equals(hostId)) {
                 throw new SSLPeerUnverifiedException(
-                        "a certificate names one host, this one " + found + " and " + hostId);
+                        "a certificate must name one host, but this one names " + found + " and " + hostId);
             }
             found = hostId;
         }

@@ -26,7 +26,7 @@ final class QuietLog {
             return;
         }
         if (suppressed > 0) {
-            logger.warn("{} ({} more warnings since the last one)", message, suppressed);
+            logger.warn("{} ({} earlier warnings suppressed)", message, suppressed);
         } else {
             logger.warn("{}", message);
         }

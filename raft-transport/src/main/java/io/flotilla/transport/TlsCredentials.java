@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Mutual TLS 1.3, and nothing else, with the PEM files as they are now: who renews a certificate replaces its files, and new connections use them after the next
- * {@link #look}. Files that cannot be used leave the former ones in force, which is told. Thread safe.
+ * Reloadable credentials for mutual TLS 1.3. To renew a certificate, replace its PEM files; new connections use them
+ * after the next {@link #look}. Invalid files cause a warning, and the previous ones stay in use. Thread safe.
  */
 public final class TlsCredentials {
     private static final Logger LOG = LoggerFactory.getLogger(TlsCredentials.class);
@@ -66,15 +66,18 @@ public final class TlsCredentials {
     }
 
     /**
-     * Reads the files. Blocks for the disk.
+     * Loads the files. Blocks on disk I/O.
      *
-     * @throws TransportException if they cannot be used: unreadable, ended, or a key that belongs to another certificate; the message names the file
+     * @throws TransportException if a file is unreadable, the certificate has expired, or the key does not match it
      */
     public static TlsCredentials read(NettyTransportConfig.TlsFiles files) throws TransportException {
         return new TlsCredentials(files, any -> {}, InstantSource.system());
     }
 
-    /** The JDK's context of the files in force, for a server of one's own; the same object until they are renewed. To ask clients for certificates is up to the server. */
+    /**
+     * Returns the current context, for use in an application server. It is the same object until the files are
+     * reloaded. The server itself must request client certificates.
+     */
     public SSLContext context() {
         return loaded.server.context();
     }
@@ -91,7 +94,7 @@ public final class TlsCredentials {
         return handler;
     }
 
-    /** Reads the files again if they have changed, and logs what an operator has to know. Call it about once a minute. Blocks for the disk. */
+    /** Reloads changed files and logs expiry warnings. Call it about once a minute. Blocks on disk I/O. */
     public synchronized void look() {
         List<Object> state = state();
         if (!state.equals(loaded.state) && !state.equals(refusedState)) {
@@ -100,18 +103,17 @@ public final class TlsCredentials {
                 problem = null;
                 refusedState = null;
                 toldDays = Integer.MAX_VALUE;
-                LOG.info("new connections use the renewed {}, which ends at {}", files.certificate(), loaded.end);
+                LOG.info("new connections use the renewed {}, which expires at {}", files.certificate(), loaded.end);
             } catch (TransportException e) {
                 refusedState = state;
-                problem = "the TLS files were changed and cannot be used, the former ones stay in force: "
-                        + e.getMessage();
+                problem = "the changed TLS files cannot be used, so the previous ones stay in use: " + e.getMessage();
                 LOG.warn("{}", problem);
             }
         }
         tellEnd();
     }
 
-    /** What has to be done in time, in words for an operator: a certificate that ends within 30 days, renewed files that cannot be used. Empty if nothing. */
+    /** Returns operator warnings, if the certificate expires within 30 days or replaced files are invalid. */
     public List<String> warnings() {
         List<String> words = new ArrayList<>(2);
         String refused = problem;
@@ -189,9 +191,9 @@ public final class TlsCredentials {
     private String endWords(Instant end) {
         long left = daysLeft(end);
         String when = left <= 0
-                ? "ended at " + end + ": other hosts refuse it"
-                : "ends at " + end + ", in " + left + (left == 1 ? " day" : " days");
+                ? "expired at " + end + ": other hosts refuse it"
+                : "expires at " + end + ", in " + left + (left == 1 ? " day" : " days");
         return "the certificate " + files.certificate() + " " + when
-                + "; replace it and its key, they are read again without a restart";
+                + "; replace it and its key, which are reloaded without a restart";
     }
 }

@@ -1,16 +1,17 @@
 package io.flotilla.transport;
 
 /**
- * Sizes and times that bound what a transport holds and how long it waits.
+ * Size limits and timeouts of a transport. Times are in milliseconds and at least 1.
  *
- * @param maxQueuedBytes per host: data that waits for its connection; control frames have {@link #CONTROL_RESERVE_BYTES} more.
- *     Less where {@link DirectMemory} has less
- * @param handshakeTimeoutMs from accepting or dialling to an accepted handshake, TLS included
- * @param frameTimeoutMs a frame that began must be complete, and bytes that wait for a connection must move, within this
- * @param reconnectMinMs first pause before dialling again; doubles with each failure
- * @param reconnectMaxMs longest pause
- * @param maxInbound accepted connections at a time
- * @param maxInboundPerAddress of them from one remote address
+ * @param maxQueuedBytes send queue size per peer, at least 1 MiB, also limited by {@link DirectMemory}. Control frames
+ *     get {@link #CONTROL_RESERVE_BYTES} more
+ * @param handshakeTimeoutMs time to complete a handshake, including TLS
+ * @param frameTimeoutMs time allowed for a partial frame to complete, a blocked write to progress, or a keepalive to
+ *     arrive
+ * @param reconnectMinMs initial reconnect delay, doubled after each failure
+ * @param reconnectMaxMs maximum reconnect delay
+ * @param maxInbound maximum number of inbound connections
+ * @param maxInboundPerAddress maximum number of pending inbound handshakes per remote address, 1..maxInbound
  */
 public record TransportLimits(
         int maxQueuedBytes,
@@ -20,10 +21,10 @@ public record TransportLimits(
         int reconnectMaxMs,
         int maxInbound,
         int maxInboundPerAddress) {
-    /** What control frames may use of a queue that is full of data: votes and heartbeats get through. */
+    /** Extra queue space for control frames, so that votes and heartbeats pass a queue full of data. */
     public static final int CONTROL_RESERVE_BYTES = 4 << 20;
 
-    /** What suits most. */
+    /** 64 MiB queues, 10 s timeouts, reconnects after 50 ms to 1 s, 1,024 inbound connections, 256 per address. */
     public static final TransportLimits DEFAULT = new TransportLimits(64 << 20, 10_000, 10_000, 50, 1_000, 1_024, 256);
 
     private static final int LEAST_SILENCE_MS = 1_000;
@@ -37,20 +38,20 @@ public record TransportLimits(
         require(frameTimeoutMs >= 1, "frameTimeoutMs must be at least 1, not " + frameTimeoutMs);
         require(
                 reconnectMinMs >= 1 && reconnectMaxMs >= reconnectMinMs,
-                "reconnect pauses must be 1 <= min <= max, not " + reconnectMinMs + ", " + reconnectMaxMs);
+                "reconnect delays must satisfy 1 <= min <= max, not " + reconnectMinMs + ", " + reconnectMaxMs);
         require(
                 maxInboundPerAddress >= 1 && maxInbound >= maxInboundPerAddress,
-                "inbound connections must be 1 <= per address <= in all, not " + maxInboundPerAddress + ", "
+                "inbound connections must satisfy 1 <= per address <= total, not " + maxInboundPerAddress + ", "
                         + maxInbound);
     }
 
-    /** The same with other times, in milliseconds. */
+    /** Returns a copy with the given timeouts, in milliseconds. */
     public TransportLimits withTimeouts(int handshakeMs, int frameMs) {
         return new TransportLimits(
                 maxQueuedBytes, handshakeMs, frameMs, reconnectMinMs, reconnectMaxMs, maxInbound, maxInboundPerAddress);
     }
 
-    /** The same with another bound on queues, in bytes. */
+    /** Returns a copy with the given send queue size, in bytes. */
     public TransportLimits withMaxQueuedBytes(int bytes) {
         return new TransportLimits(
                 bytes,
@@ -62,7 +63,7 @@ public record TransportLimits(
                 maxInboundPerAddress);
     }
 
-    /** The same with other bounds on accepted connections. */
+    /** Returns a copy with the given inbound connection limits. */
     public TransportLimits withInbound(int inAll, int perAddress) {
         return new TransportLimits(
                 maxQueuedBytes, handshakeTimeoutMs, frameTimeoutMs, reconnectMinMs, reconnectMaxMs, inAll, perAddress);

@@ -1,6 +1,7 @@
 /**
- * {@link io.flotilla.spi.Transport} over Netty: connections, TLS, queues and back-off. What the bytes mean is
- * {@code io.flotilla.codec}'s; {@code WIRE.md} of this module has the rules.
+ * A {@link io.flotilla.spi.Transport} over Netty: connections, TLS, send queues and reconnection. Start at
+ * {@link io.flotilla.transport.NettyTransport}. {@code WIRE.md} describes the protocol, which {@code io.flotilla.codec}
+ * encodes.
  *
  * <pre>
  *  send, flush (any thread)                            event loop (one thread)
@@ -8,9 +9,7 @@
  *                       dial, back-off                   handshake                  limits, handshake, FrameAssembler
  * </pre>
  *
- * <p>All input and output of one transport runs on one event loop, which may host engine agents too
- * ({@link io.flotilla.transport.LoopAgentRunner}). So the listener is never called twice at once. Start reading at
- * {@link io.flotilla.transport.NettyTransport}.
+ * <p>All I/O of a transport runs on one event loop, which may also host engine agents. Listener calls never overlap.
  */
 @NullMarked
 package io.flotilla.transport;

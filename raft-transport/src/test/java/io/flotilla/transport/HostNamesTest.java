@@ -59,7 +59,7 @@ class HostNamesTest {
             assertThat(a.warnings())
                     .singleElement()
                     .asString()
-                    .contains("listens on 127.0.1.1, where no other machine reaches it")
+                    .contains("listens on 127.0.1.1, which other machines cannot reach")
                     .contains(DEBIAN);
         }
         try (NettyTransport a = open("a", NettyTransportConfig.loopback(), "localhost:0")) {

@@ -19,7 +19,7 @@ class NettyTransportStartTest {
     void anAddressThatDoesNotParseIsRefusedInWords(String address) {
         assertThatThrownBy(() -> create(NettyTransportConfig.plaintext(), address))
                 .isInstanceOf(TransportException.class)
-                .hasMessageContaining("an address is host:port");
+                .hasMessageContaining("an address must be host:port");
     }
 
     @ParameterizedTest
@@ -52,7 +52,7 @@ class NettyTransportStartTest {
                     .hasMessageContaining("plaintext");
             assertThatThrownBy(() -> transport.setAddresses(Map.of("b", "nonsense")))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("host b: an address is host:port");
+                    .hasMessageContaining("host b: an address must be host:port");
             assertThat(transport.connections()).containsOnlyKeys("b");
         }
     }
@@ -100,7 +100,7 @@ class NettyTransportStartTest {
         Path file = Path.of("x");
         assertThatThrownBy(() -> new NettyTransportConfig(
                         new NettyTransportConfig.TlsFiles(file, file, file), true, 1, TransportLimits.DEFAULT))
-                .hasMessageContaining("contradict");
+                .hasMessageContaining("mutually exclusive");
         assertThatThrownBy(() -> NettyTransportConfig.loopback().withEventLoopThreads(0))
                 .hasMessageContaining("eventLoopThreads");
         assertThatThrownBy(() -> TransportLimits.DEFAULT.withInbound(1, 2)).hasMessageContaining("per address");

@@ -182,7 +182,7 @@ class SeveralAddressesTest {
     void anAddressBeyondLoopbackIsRefusedInPlaintextBeforeItIsUsed() throws TransportException {
         Transport a = start(NettyTransportConfig.loopback(), "a", "127.0.0.1:0", atA);
         assertThat(a.refusal("192.0.2.1:7000")).contains("plaintext is for loopback addresses only");
-        assertThat(a.refusal("::1:7000")).contains("an address is host:port or [v6]:port");
+        assertThat(a.refusal("::1:7000")).contains("an address must be host:port or [v6]:port");
         assertThat(a.refusal("[::1]:7000")).isNull();
         Transport open = start(NettyTransportConfig.plaintext(), "open", "127.0.0.1:0", atA);
         assertThat(open.refusal("192.0.2.1:7000")).isNull();

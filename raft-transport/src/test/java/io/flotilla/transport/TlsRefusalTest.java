@@ -114,7 +114,7 @@ class TlsRefusalTest {
         assertThatThrownBy(() -> create(certificates.config("x", expired)))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("x.pem")
-                .hasMessageContaining("ended at " + end);
+                .hasMessageContaining("expired at " + end);
         assertThat(rawHandshakeIsAnswered(certificates.rawClient(certificates.issue(expired)), "TLSv1.3"))
                 .isFalse();
         Waiting.until("it is counted", () -> count(b, CloseReason.TLS) == 1);
@@ -150,7 +150,7 @@ class TlsRefusalTest {
         CertificateBuilder two = Certificates.proper(DEPLOYMENT, "y").addSanUriName("flotilla://tls/x");
         assertThatThrownBy(() -> create(certificates.config("x", two)))
                 .isInstanceOf(TransportException.class)
-                .hasMessageContaining("names one host, this one y and x");
+                .hasMessageContaining("must name one host, but this one names y and x");
         assertThat(rawHandshakeIsAnswered(certificates.rawClient(certificates.issue(two)), "TLSv1.3"))
                 .isFalse();
         Waiting.until("it is counted", () -> count(b, CloseReason.HANDSHAKE_REFUSED) == 1);

@@ -75,7 +75,7 @@ class TlsRenewalTest {
         credentials.look();
         assertThat(credentials.context()).isSameAs(former);
         assertThat(credentials.warnings()).singleElement().asString().contains("a.key is not the key");
-        assertThat(lines()).singleElement().asString().contains("the former ones stay in force");
+        assertThat(lines()).singleElement().asString().contains("the previous ones stay in use");
 
         Files.delete(files.key());
         credentials.look();
@@ -102,10 +102,10 @@ class TlsRenewalTest {
             credentials.look();
         }
         assertThat(lines()).hasSize(4);
-        assertThat(lines().get(0)).contains("a.pem ends at " + end + ", in 30 days");
+        assertThat(lines().get(0)).contains("a.pem expires at " + end + ", in 30 days");
         assertThat(lines().get(1)).contains("in 7 days");
         assertThat(lines().get(2)).contains("in 1 day;");
-        assertThat(lines().get(3)).contains("ended at " + end);
+        assertThat(lines().get(3)).contains("expired at " + end);
     }
 
     private List<String> lines() {

@@ -3,15 +3,14 @@ package io.flotilla.statemachine;
 import org.agrona.DirectBuffer;
 
 /**
- * One committed command, as a view of the log's own bytes.
- *
- * <p>A flyweight: the object and its buffer are valid only until the call that received it returns. Copy what is kept.
+ * A committed command, as a view into the log's buffer. The object and its buffer are valid only during the call that
+ * received them; copy any data that you keep.
  */
 public interface Command {
-    /** Log index of the command, 1-based, unique and rising within a group. */
+    /** The command's log index: at least 1, and strictly increasing within a group. */
     long index();
 
-    /** The bytes around the payload; read only. */
+    /** The buffer that contains the payload. Do not modify it. */
     DirectBuffer buffer();
 
     /** Where the payload begins in {@link #buffer()}. */

@@ -1,8 +1,8 @@
 package io.flotilla.statemachine;
 
 /**
- * Consecutive committed commands in log order, walked once by a cursor. Every command must be given a result before the
- * cursor moves on; a command without one has {@link Result#NONE}.
+ * A single-pass cursor over committed commands in log order. Set each result before advancing; the default is
+ * {@link Result#NONE}.
  *
  * <pre>{@code
  * while (batch.next()) {
@@ -11,10 +11,10 @@ package io.flotilla.statemachine;
  * }
  * }</pre>
  *
- * <p>Owned by the engine, valid only during the call that received it, not thread safe.
+ * <p>Owned by the engine and valid only during the call that received it. Not thread safe.
  */
 public interface CommandBatch {
-    /** How many commands the batch holds in all; at least 1. */
+    /** The number of commands in the batch; at least 1. */
     int count();
 
     /** Log index of the last command of the batch. */
@@ -26,7 +26,7 @@ public interface CommandBatch {
     /** The command under the cursor. Only after {@link #next()} returned true. */
     Command command();
 
-    /** Sets the result of the command under the cursor: {@code Result.of(value)} without an object. */
+    /** Sets the current command's result to {@code Result.of(value)}, without allocating. */
     void result(long value);
 
     /** Sets the result of the command under the cursor. */

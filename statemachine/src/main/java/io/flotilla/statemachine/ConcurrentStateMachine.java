@@ -6,17 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine in memory whose reads and snapshots run beside its updates.
+ * An in-memory state machine that serves reads and writes snapshots concurrently with updates.
  *
- * <p>{@link #update} is called by one thread at a time. {@link #lookup} and {@link #saveSnapshot} may run beside it, and
- * beside each other; {@code lookup} also beside {@link #recoverFromSnapshot}. {@link #prepareSnapshot}, {@code update},
- * {@code recoverFromSnapshot} and {@link #close} exclude one another. The rules of determinism and of exceptions are
- * those of {@link StateMachine}. (Model: dragonboat's {@code IConcurrentStateMachine}.)
+ * <p>{@link #update}, {@link #prepareSnapshot} and {@link #recoverFromSnapshot} run one at a time.
+ * {@link #saveSnapshot} may overlap updates. {@link #lookup} may overlap any call, including {@link #close}.
  *
- * <p>It starts empty at every start and is rebuilt from the newest snapshot and the log. The engine saves it now and then, as the settings of its group say, and on
- * demand; the log forgets what was saved and every member has.
+ * <p>The rules for determinism, exceptions, restarts and log compaction are those of {@link StateMachine}. Modelled on
+ * dragonboat's {@code IConcurrentStateMachine}.
  *
- * @param <C> the point-in-time handle that {@link #prepareSnapshot} captures
+ * @param <C> the point-in-time view returned by {@link #prepareSnapshot}
  */
 public interface ConcurrentStateMachine<C> extends AutoCloseable {
     /** Applies committed commands in order, giving each its result. */
@@ -26,16 +24,16 @@ public interface ConcurrentStateMachine<C> extends AutoCloseable {
     @Nullable
     Object lookup(Object query) throws Exception;
 
-    /** Captures a cheap handle on the present state; no update runs meanwhile. */
+    /** Captures a point-in-time view of the state. Blocks updates, so it should be fast. */
     C prepareSnapshot() throws Exception;
 
-    /** Writes the state that {@code context} captured, while updates go on. */
+    /** Writes the state captured in {@code context}, concurrently with updates. */
     void saveSnapshot(C context, OutputStream out, SnapshotFiles files, StopSignal stop) throws Exception;
 
-    /** Replaces the whole state by what {@link #saveSnapshot} wrote. */
+    /** Replaces the whole state with a snapshot written by {@link #saveSnapshot}. */
     void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception;
 
-    /** Frees what the state machine holds. Called once, after everything else but lookups. */
+    /** Releases resources. Called once, after all calls other than lookups have returned. */
     @Override
     default void close() throws Exception {}
 }

@@ -5,74 +5,72 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that keeps its own state on disk, together with the index of the last command in it.
+ * A state machine that persists its own state, together with the index of the last applied command.
  *
- * <p>Rules:
- * <ul>
- *   <li>{@link #open} comes first and answers the last applied index, 0 when new. Commands up to that index are not given again.
- *   <li>The applied index is stored <em>atomically</em> with the data of {@link #update}. Making it durable may wait for
- *       {@link #sync}; after a crash the state must equal a prefix of the applied commands, without holes. The log has the rest:
- *       the engine removes log entries only below what was applied before the last {@code sync} that returned.
- *   <li>{@link #lookup} may run beside everything, also during and after {@link #close}: then it throws.
- *   <li>{@link #update}, {@link #sync}, {@link #prepareSnapshot}, {@link #recoverFromSnapshot} and {@code close} exclude one another;
- *       {@link #saveSnapshot} may run beside {@code update}.
- *   <li>An exception out of {@code open}, {@code update} or {@code sync} quarantines this replica; other groups go on. One is no
- *       failure: {@link StorageFullException} out of {@code sync}.
- * </ul>
+ * <p><b>Durability.</b> Store the applied index <em>atomically</em> with the changes of {@link #update}. Neither needs
+ * to be durable until {@link #sync}, but after a crash the state must reflect a prefix of the commands. The engine
+ * replays the rest: it compacts only entries applied before the last successful {@code sync}.
  *
- * <p>The engine saves it when a member lacks what the log has forgotten, which then takes the whole state over with {@link #recoverFromSnapshot}, and on demand
- * ({@code NodeHost.snapshot}).
+ * <p><b>Threading.</b> {@link #open} is called first. {@code update}, {@code sync}, {@link #prepareSnapshot} and
+ * {@link #recoverFromSnapshot} run one at a time. {@link #saveSnapshot} may overlap updates. {@link #lookup} may
+ * overlap any call, including {@link #close}.
  *
- * <p>(Model: dragonboat's {@code IOnDiskStateMachine}.)
+ * <p><b>Errors.</b> An exception from {@code open}, {@code update} or {@code sync} quarantines this replica, except for
+ * a {@link StorageFullException} from {@code sync}. Other groups are unaffected.
  *
- * @param <C> the point-in-time handle that {@link #prepareSnapshot} captures
+ * <p>The engine takes a snapshot when a member needs compacted entries, and on request ({@code NodeHost.snapshot}).
+ * Modelled on dragonboat's {@code IOnDiskStateMachine}.
+ *
+ * @param <C> the point-in-time view returned by {@link #prepareSnapshot}
  */
 public interface OnDiskStateMachine<C> extends AutoCloseable {
     /**
-     * Opens the state.
+     * Opens the stored state.
      *
-     * @return index of the last command that the stored state holds; 0 when there is none
-     * @throws StoppedException when {@code stop} asked for it
+     * @return the index of the last applied command, or 0 if there is none; commands up to it are not applied again
+     * @throws StoppedException if {@code stop} was signalled
      */
     long open(StopSignal stop) throws Exception;
 
     /** Applies committed commands in order, giving each its result. Need not be durable when it returns. */
     void update(CommandBatch batch) throws Exception;
 
-    /** Answers a query; thread safe, also beside and after {@link #close}, when it throws. */
+    /** Answers a query. Must be thread safe, and must throw if it runs during or after {@link #close}. */
     @Nullable
     Object lookup(Object query) throws Exception;
 
     /**
-     * Whether {@link #update} might have to wait now, as for space on a full disk. Asked before each batch where machines run on the protocol's own thread ({@code
-     * EngineConfig.applyWithStep}), which must not wait: that batch runs on an apply thread instead. Answers at once.
+     * Returns whether {@link #update} might block now, for example on a full disk. With
+     * {@code EngineConfig.applyWithStep}, the engine asks before each batch and, if so, runs it on an apply thread
+     * instead of the Raft thread. Must not block.
      */
     default boolean updateMayBlock() {
         return false;
     }
 
-    /** The same for {@link #lookup} of {@code query}, as when the answer has to be read from disk. */
+    /** Like {@link #updateMayBlock}, for a lookup of {@code query}, for example one that has to read from disk. */
     default boolean lookupMayBlock(Object query) {
         return false;
     }
 
     /**
-     * Makes durable everything applied so far, and what {@link #open} found: a process that was killed may have left that in the cache alone.
+     * Makes all applied commands durable. This includes the state found by {@link #open}, which a killed process may
+     * have left only in the page cache.
      *
-     * @throws StorageFullException when there is no space for it now and nothing is lost: it is called again later
+     * @throws StorageFullException if the disk is full and no state was lost; the engine retries later
      */
     void sync() throws Exception;
 
-    /** Captures a cheap handle on the present state; no update runs meanwhile. */
+    /** Captures a point-in-time view of the state. Blocks updates, so it should be fast. */
     C prepareSnapshot() throws Exception;
 
     /** Streams the state that {@code context} captured, for a replica that lags. */
     void saveSnapshot(C context, OutputStream out, StopSignal stop) throws Exception;
 
-    /** Replaces the whole state, applied index included, by what {@link #saveSnapshot} wrote; durable when it returns. */
+    /** Replaces the whole state, including the applied index, with a snapshot. The result must be durable on return. */
     void recoverFromSnapshot(InputStream in, StopSignal stop) throws Exception;
 
-    /** Frees what the state machine holds. Called once. */
+    /** Releases resources. Called once, after all calls other than lookups have returned. */
     @Override
     default void close() throws Exception {}
 }

@@ -5,23 +5,22 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a state machine answers to a command: a number, and bytes if a number is not enough. The meaning of both is the
- * state machine's. The array belongs to the result and must not change after it was handed over.
+ * The result of a command: a number and optional bytes, both defined by the application.
  *
  * @param value any number
- * @param data bytes, or null for none
+ * @param data bytes, or null; the array is not copied and must not be modified afterwards
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is defined below
 public record Result(long value, byte @Nullable [] data) {
     /** Value 0 and no data. */
     public static final Result NONE = new Result(0, null);
 
-    /** A result of a number alone. */
+    /** Returns a result with the given value and no data. */
     public static Result of(long value) {
         return value == 0 ? NONE : new Result(value, null);
     }
 
-    /** A result of bytes alone. */
+    /** Returns a result with value 0 and the given data, which is not copied. */
     public static Result of(byte[] data) {
         return new Result(0, Objects.requireNonNull(data, "data"));
     }

@@ -1,8 +1,8 @@
 package io.flotilla.statemachine;
 
-/** Thrown by a state machine that gives up a snapshot of its own accord: the request is answered as aborted, the replica goes on. */
+/** Thrown by a state machine to abandon a snapshot. The request fails as aborted, and the replica keeps running. */
 public final class SnapshotAbortedException extends Exception {
-    /** @param reason why, for the caller who asked for the snapshot */
+    /** @param reason reported to the caller that requested the snapshot */
     public SnapshotAbortedException(String reason) {
         super(reason);
     }

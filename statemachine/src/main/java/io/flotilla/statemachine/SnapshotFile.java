@@ -3,11 +3,11 @@ package io.flotilla.statemachine;
 import java.nio.file.Path;
 
 /**
- * An external file of a snapshot that is being recovered.
+ * An external file of the snapshot being restored.
  *
- * @param fileId the number it was added under
- * @param file where it lies now; copy or link what is kept: the engine may delete it after recovery
- * @param metadata what was given when it was added
+ * @param fileId the id passed to {@link SnapshotFiles#add}
+ * @param file its current path; copy or link the file to keep it, since the engine may delete it after recovery
+ * @param metadata the metadata passed to {@link SnapshotFiles#add}
  */
 @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
 public record SnapshotFile(long fileId, Path file, byte[] metadata) {}

@@ -3,17 +3,18 @@ package io.flotilla.statemachine;
 import java.nio.file.Path;
 
 /**
- * Collects external files that belong to a snapshot beside its stream. Not available to on-disk state machines. Used by
- * the thread that saves the snapshot, during the call only.
+ * Adds external files to a snapshot. Valid only during {@code saveSnapshot}, on the calling thread. Not available to
+ * on-disk state machines.
  */
 public interface SnapshotFiles {
     /**
-     * Adds a file by hard link; it must not change afterwards.
+     * Adds a file. It is opened now and copied after {@code saveSnapshot} returns, so its contents must not change.
      *
-     * @param fileId number chosen by the state machine, unique within the snapshot
+     * @param fileId an id that is unique within the snapshot
      * @param file a regular file
-     * @param metadata given back at recovery; copied; may be empty
-     * @throws IllegalArgumentException if the id is taken, or the path is not a regular file
+     * @param metadata 0 to 1,048,568 bytes, copied and passed back at recovery
+     * @throws IllegalArgumentException if the id is in use, the path is not a regular file, or the metadata is too
+     *     large
      */
     void add(long fileId, Path file, byte[] metadata);
 }

@@ -6,42 +6,41 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine whose state lives in memory and which needs no thought about threads.
+ * An in-memory state machine that needs no locking of its own.
  *
- * <p>The engine guards it: {@link #update}, {@link #recoverFromSnapshot} and {@link #close} are exclusive; {@link
- * #lookup} and {@link #saveSnapshot} exclude those but may run beside each other. It starts empty at every start and is
- * rebuilt from the newest snapshot and the log, so {@code update} must depend on nothing but the commands and their
- * order: no clock, no randomness, no iteration order of hash maps.
+ * <p>{@link #update}, {@link #recoverFromSnapshot} and {@link #close} run exclusively. Calls of {@link #lookup} and
+ * {@link #saveSnapshot} may overlap each other.
  *
- * <p>The engine saves it now and then, as the settings of its group say, and on demand; the log forgets what was saved, except for the last part that some member
- * still lacks.
+ * <p>Each instance starts empty and is rebuilt from the latest snapshot and the log. {@code update} must be
+ * deterministic: do not use clocks, randomness or hash map iteration order.
  *
- * <p>An exception out of {@code update}, {@code saveSnapshot} or {@code recoverFromSnapshot} quarantines this replica; other groups
- * go on. (Model: dragonboat's {@code IStateMachine}.)
+ * <p>The engine takes snapshots on request and as the group's settings specify. It then compacts the log, keeping a
+ * tail for lagging members.
+ *
+ * <p>An exception from {@code update}, {@code saveSnapshot} or {@code recoverFromSnapshot} quarantines this replica,
+ * unless the method says otherwise. Other groups are unaffected. Modelled on dragonboat's {@code IStateMachine}.
  */
 public interface StateMachine extends AutoCloseable {
-    /** Applies one committed command. May not keep {@code command} or its buffer after it returns. */
+    /** Applies one committed command. Do not retain {@code command} or its buffer. */
     Result update(Command command) throws Exception;
 
-    /**
-     * Answers a query from the present state. Must not change the state. An exception is handed to the caller of the
-     * read and has no other effect.
-     */
+    /** Answers a query without changing the state. An exception fails only this read. */
     @Nullable
     Object lookup(Object query) throws Exception;
 
     /**
-     * Writes the whole state. Updates wait meanwhile, lookups do not.
+     * Writes the whole state. Blocks updates, but not lookups.
      *
-     * @throws StoppedException when {@code stop} asked for it
-     * @throws SnapshotAbortedException to give up this snapshot without failing the replica
+     * @throws StoppedException if {@code stop} was signalled
+     * @throws SnapshotAbortedException to abandon this snapshot without failing the replica
+     * @throws StorageFullException if the disk is full; the replica keeps running
      */
     void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws Exception;
 
-    /** Replaces the whole state by what {@link #saveSnapshot} wrote. */
+    /** Replaces the whole state with a snapshot written by {@link #saveSnapshot}. */
     void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception;
 
-    /** Frees what the state machine holds. Called once, after everything else. */
+    /** Releases resources. Called once, after all other calls have returned. */
     @Override
     default void close() throws Exception {}
 }

@@ -6,7 +6,7 @@ import io.flotilla.statemachine.managed.ManagedOnDisk;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 
 /**
- * Makes the state machine of one replica. Make one with {@link #inMemory}, {@link #concurrent} or {@link #onDisk}.
+ * Creates the state machines of replicas. Obtain one from {@link #inMemory}, {@link #concurrent} or {@link #onDisk}.
  */
 public final class StateMachineFactory {
     /** Makes a state machine for a replica. */
@@ -23,19 +23,19 @@ public final class StateMachineFactory {
         this.maker = maker;
     }
 
-    /** Replicas of {@link StateMachine}s. */
+    /** Returns a factory for {@link StateMachine} instances. */
     public static StateMachineFactory inMemory(Maker<? extends StateMachine> maker) {
         return new StateMachineFactory(
                 StateMachineKind.IN_MEMORY, (group, replica) -> new ManagedInMemory(maker.make(group, replica)));
     }
 
-    /** Replicas of {@link ConcurrentStateMachine}s. */
+    /** Returns a factory for {@link ConcurrentStateMachine} instances. */
     public static StateMachineFactory concurrent(Maker<? extends ConcurrentStateMachine<?>> maker) {
         return new StateMachineFactory(
                 StateMachineKind.CONCURRENT, (group, replica) -> new ManagedConcurrent<>(maker.make(group, replica)));
     }
 
-    /** Replicas of {@link OnDiskStateMachine}s. */
+    /** Returns a factory for {@link OnDiskStateMachine} instances. */
     public static StateMachineFactory onDisk(Maker<? extends OnDiskStateMachine<?>> maker) {
         return new StateMachineFactory(
                 StateMachineKind.ON_DISK, (group, replica) -> new ManagedOnDisk<>(maker.make(group, replica)));
@@ -46,7 +46,7 @@ public final class StateMachineFactory {
         return kind;
     }
 
-    /** Makes the state machine of one replica, in the shape that the engine drives. */
+    /** Creates a replica's state machine, wrapped for use by the engine. The caller must close it. */
     public ManagedStateMachine make(long groupId, long replicaId) throws Exception {
         return maker.make(groupId, replicaId);
     }

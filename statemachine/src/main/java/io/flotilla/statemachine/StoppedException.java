@@ -1,6 +1,6 @@
 package io.flotilla.statemachine;
 
-/** A long operation ended early because its {@link StopSignal} asked for it: not a failure of the state machine. */
+/** Thrown when a long operation ends early because of its {@link StopSignal}. It does not count as a failure. */
 public final class StoppedException extends Exception {
     public StoppedException() {
         super("stopped on request");

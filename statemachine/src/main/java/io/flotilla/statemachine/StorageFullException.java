@@ -1,11 +1,12 @@
 package io.flotilla.statemachine;
 
 /**
- * Thrown by {@link OnDiskStateMachine#sync} when there is no space now to make its state durable. The machine still has in memory all that was
- * applied, and goes on: it is asked to sync again later, and until then the log keeps what is not durable.
+ * Thrown by {@link OnDiskStateMachine#sync}, {@code prepareSnapshot} or {@code saveSnapshot} when the disk is full but
+ * no applied state was lost. The replica keeps running and the engine retries later. Until then, the log retains the
+ * commands that are not durable.
  */
 public final class StorageFullException extends Exception {
-    /** @param message what is full, and how much was missing if that is known */
+    /** @param message names the full storage and, if known, the space needed */
     public StorageFullException(String message, Throwable cause) {
         super(message, cause);
     }

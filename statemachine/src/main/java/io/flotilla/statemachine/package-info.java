@@ -1,12 +1,12 @@
 /**
- * What a user implements: the three kinds of state machine, and the values that pass between them and the engine.
+ * The state machine interfaces that an application implements. They do not depend on the Raft engine.
  *
- * <p>Nothing here knows Raft. A user's state machine depends on this jar alone. Choose by where the state lives:
- * {@link io.flotilla.statemachine.StateMachine} (in memory, one thread), {@link
- * io.flotilla.statemachine.ConcurrentStateMachine} (in memory, reads and snapshots run beside updates), {@link
- * io.flotilla.statemachine.OnDiskStateMachine} (durable by itself). The engine saves the first two in snapshots, from which they start again.
+ * <p>{@link io.flotilla.statemachine.StateMachine} keeps its state in memory and needs no locking.
+ * {@link io.flotilla.statemachine.ConcurrentStateMachine} also serves reads and snapshots during updates. Both restart
+ * from a snapshot and the log. {@link io.flotilla.statemachine.OnDiskStateMachine} persists its own state.
  *
- * <p>Extend {@code StateMachineContract} of this module's test-jar to see whether yours keeps the contract: the same commands must do the same on every replica.
+ * <p>Every state machine must be deterministic. To test one, extend {@code StateMachineContract} from
+ * {@code flotilla-testkit}.
  */
 @NullMarked
 package io.flotilla.statemachine;

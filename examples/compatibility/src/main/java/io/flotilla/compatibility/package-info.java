@@ -1,6 +1,6 @@
 /**
- * What releases promised, held against the code of today: signatures here, settings and data of the key-value store in {@code
- * io.flotilla.example.kv}. Files named for a release are never changed.
+ * Tests that the current code supports the signatures, settings and data of every release. The key-value store's tests
+ * are in {@code io.flotilla.example.kv}. Files named after a release are never changed.
  */
 @NullMarked
 package io.flotilla.compatibility;

@@ -2,7 +2,7 @@ package io.flotilla.logdb.journal;
 
 import org.jspecify.annotations.Nullable;
 
-/** What is known in memory of one chunk of the journal. Owned by the writer's thread, inside {@link ChunkTable}. */
+/** In-memory accounting for one journal chunk. Owned by the writer thread, through {@link ChunkTable}. */
 final class Chunk {
     final long sequence;
 

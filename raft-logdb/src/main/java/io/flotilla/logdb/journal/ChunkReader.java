@@ -10,7 +10,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the head of a chunk, checked, and blocks out of it. A flyweight to be reused by one thread. */
+/** Validates a chunk's header and reads its blocks. A reusable flyweight for one thread. */
 final class ChunkReader {
     private static final int INITIAL_HEAD = 16 * 1024;
 
@@ -126,7 +126,7 @@ final class ChunkReader {
         blocksEnd += into.length;
         recordsLeft--;
         if (recordsLeft == 0 && records.position() != recordsEnd) {
-            throw corrupt(sequence, "its last record to end where all do", records.position());
+            throw corrupt(sequence, "the last record to end at the declared length", records.position());
         }
         return true;
     }
@@ -164,7 +164,7 @@ final class ChunkReader {
     private DirectBuffer valueOf(OrderedStore.Read txn, long sequence) throws LogDbException {
         @Nullable DirectBuffer value = txn.get(key, JournalLayout.CHUNK_KEY_LENGTH);
         if (value == null) {
-            throw corrupt(sequence, "the chunk to be there", "nothing");
+            throw corrupt(sequence, "a stored chunk", "nothing");
         }
         return value;
     }

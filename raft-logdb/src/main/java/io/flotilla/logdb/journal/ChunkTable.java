@@ -6,8 +6,8 @@ import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All chunks with how much of each is still needed, in lists by that share: so the emptiest is found at once. A chunk of which
- * nothing is needed stands in the list of the dead until a transaction frees it. Owned by the writer's thread.
+ * All chunks, bucketed by their share of live bytes so that compaction finds the emptiest in constant time. A chunk
+ * without live data stays in bucket 0 until a transaction frees it. Owned by the writer thread.
  *
  * <pre>
  *   bucket   0        1 … 15                                   16

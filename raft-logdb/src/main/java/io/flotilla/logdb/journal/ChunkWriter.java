@@ -10,7 +10,7 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the chunks of a plan: the one copy that a block's bytes make on their way to the disk. Owned by the writer's thread. */
+/** Encodes the chunks of a write plan directly into the store's buffers. Owned by the writer thread. */
 final class ChunkWriter {
     private static final int INITIAL_HEAD = 16 * 1024;
 

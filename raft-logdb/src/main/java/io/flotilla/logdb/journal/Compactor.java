@@ -11,9 +11,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the store small, inside the transactions that save batches: takes a few of the emptiest chunks, adds their survivors to the plan as
- * records that {@code RELOCATE}, and notes the replicas whose newest record has to move to their own key. Once that is published nothing
- * leads to those chunks, and the next transactions free them. Owned by the writer's thread.
+ * Reclaims space as part of each save. It adds the live blocks of the emptiest chunks to the write plan as
+ * {@code RELOCATE} records, and moves their log summaries to the replicas' own keys. Later transactions free the
+ * unreferenced chunks. Owned by the writer thread.
  */
 public final class Compactor {
     /**

@@ -6,11 +6,11 @@ import io.flotilla.model.EntryBlock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record of a chunk's directory. A mutable carrier that is used again; owned by the writer's thread, or by recovery.
+ * One record in a chunk's directory. Mutable and reused; owned by the writer thread or by recovery.
  *
- * <p>Every record but {@code RELOCATE} is a <em>log summary</em>: it says with base, base term, last index, writeId and commit hint all that its
- * replica's log was after it, so that the newest one of a replica tells what older blocks are worth. Of a {@code RELOCATE} these fields
- * mean nothing.
+ * <p>Every type except {@code RELOCATE} includes a <em>log summary</em>: base index, base term, last index, writeId and
+ * commit hint. A replica's newest summary determines which older blocks are live. In a {@code RELOCATE} these fields do
+ * not describe the log.
  */
 final class DirectoryRecord {
     byte type;

@@ -11,11 +11,11 @@ import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where every block of every replica is. The one place where the writer and the readers of a journal meet: what readers see changes under a
- * lock that is held for some memory accesses and never while anything is written or flushed.
+ * The location of every block of every replica, shared by the writer and the readers. Its lock is never held during a
+ * write or an fsync.
  *
- * <p>A reader locates its blocks and begins its view of the store under that lock. The writer publishes only what is committed, and frees only
- * chunks to which what it has published does not lead: so every place that a reader was told is there in its view.
+ * <p>A reader locates its blocks and starts its read transaction under the lock. The writer publishes only committed
+ * locations and frees only unreferenced chunks, so the transaction contains every located block.
  */
 final class GroupIndex {
     private final Object lock = new Object();

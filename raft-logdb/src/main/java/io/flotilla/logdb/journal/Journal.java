@@ -20,14 +20,11 @@ import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The journal: what a batch becomes in an {@link OrderedStore}, and back. One transaction a batch:
+ * Stores write batches in an {@link OrderedStore} and reads them back. Each batch is one transaction, which frees dead
+ * chunks and then writes metadata records, new blocks, relocated blocks, replica states and the header.
  *
- * <pre>
- *   free some dead chunks → small records → chunks with the batch's blocks → survivors → states of replicas → header → commit → publish
- * </pre>
- *
- * <p>Nothing in memory changes before the commit; what fails before it leaves everything as it was. {@link #save} is called by one thread,
- * {@link #read} by any.
+ * <p>The in-memory index changes only after the commit, so a failed save leaves it unchanged. One thread calls
+ * {@link #save}; any thread may call {@link #read}.
  */
 final class Journal {
     /** Chunks that one transaction frees at most, and one more for so many bytes that it writes: bounds what it touches. */
@@ -196,7 +193,7 @@ final class Journal {
             publish();
         } catch (RuntimeException e) {
             throw new LogDbException(
-                    LogDbException.Reason.FENCED, store.name() + ": a rule of the journal is broken: " + e, e);
+                    LogDbException.Reason.FENCED, store.name() + ": a journal invariant was violated: " + e, e);
         } finally {
             clear();
         }
@@ -365,7 +362,7 @@ final class Journal {
             }
             key.putByte(0, (byte) 0);
             txn.scan(key, 1, (found, any) -> {
-                throw StoreHeader.foreign(store.name(), "a map of something else");
+                throw StoreHeader.foreign(store.name(), "another application's LMDB database");
             });
         }
         try (OrderedStore.Write txn = store.beginWrite(TRANSACTION_BYTES, true)) {

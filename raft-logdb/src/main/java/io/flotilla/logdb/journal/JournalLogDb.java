@@ -17,8 +17,8 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log store over any ordered store: closes, and fences itself. After a save that failed for any reason but a full disk nothing is written or
- * read any more: what the page cache shows after a failed flush is not what the disk has.
+ * A {@link LogDb} over any ordered store. After a storage failure other than a full disk it is fenced: all later reads
+ * and writes fail, because after a failed fsync the page cache may differ from the disk.
  */
 public final class JournalLogDb implements LogDb {
     private final OrderedStore store;

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** One read: the places of its blocks, collected from the index, and then the blocks themselves. Used once, by one thread. */
+/** One read: collects block locations from the index, then fetches the blocks. Used once, by one thread. */
 final class ReadRange {
     final ReplicaKey key;
     private final long low;

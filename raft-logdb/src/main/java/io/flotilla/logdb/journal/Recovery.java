@@ -20,11 +20,11 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Rebuilds from a store what the journal keeps in memory. Reads every key, every state and the head of every chunk; no block.
+ * Rebuilds the journal's in-memory state from all keys, replica states and chunk headers, without reading blocks.
  *
- * <p>The order in which records are found does not matter, their origin does. Per replica the newest log summary says where the log begins and
- * ends; of the blocks between, the one of the highest origin holds an index, wherever it was moved since. What a removal,
- * an overwrite or a compaction has killed cannot come back, though its chunk may still be there: see FORMAT.md.
+ * <p>Records are ordered by origin, the sequence of the chunk that first held them. A replica's newest log summary
+ * gives the range of its log. Within it, an index belongs to the block with the highest origin. Removed, overwritten
+ * and compacted entries therefore cannot reappear, even if their chunk still exists.
  */
 final class Recovery {
     /** A block that was found, not yet known to be needed. */
@@ -102,9 +102,9 @@ final class Recovery {
         // LMDB's pages have no checksums: one that is damaged, or older than the others, can hide half of a store.
         if (sum.value() != expectedSum) {
             throw corrupt(
-                    "the sum of all values",
+                    "the store checksum",
                     Long.toHexString(expectedSum),
-                    Long.toHexString(sum.value()) + ": a value is missing, or an older one is in its place");
+                    Long.toHexString(sum.value()) + ": a value is missing or stale");
         }
         chunks.settle();
     }
@@ -130,7 +130,7 @@ final class Recovery {
                 checkKey(found, "chunk", JournalLayout.CHUNK_KEY_LENGTH);
                 chunk(found, value);
             }
-            default -> throw corrupt("key", "a kind of version " + JournalLayout.VERSION, found.getByte(0));
+            default -> throw corrupt("key", "a key type of format version " + JournalLayout.VERSION, found.getByte(0));
         }
         return true;
     }
@@ -147,7 +147,7 @@ final class Recovery {
         StateRecord state = new StateRecord();
         String fault = state.decode(value, groupId, replicaId);
         if (!fault.isEmpty() || replicaId < 1) {
-            throw corrupt("state of [" + groupId + ":" + replicaId + "]", "a sound one", fault);
+            throw corrupt("state of [" + groupId + ":" + replicaId + "]", "a valid record", fault);
         }
         sum.add(JournalLayout.STATE_KEY, value.getInt(JournalLayout.STATE_CRC, LE));
         ReplicaLog log = index.obtain(new ReplicaKey(groupId, replicaId));
@@ -230,7 +230,7 @@ final class Recovery {
     private void assemble(ReplicaLog log) throws LogDbException {
         StateRecord summary = summaries.get(log);
         if (summary == null) {
-            throw corrupt("log of " + log.key, "a record that says where it ends", "moved blocks alone");
+            throw corrupt("log of " + log.key, "a log summary", "only relocated blocks");
         }
         long sequence = log.summarySequence;
         log.summarySequence = 0;
@@ -287,7 +287,7 @@ final class Recovery {
         try {
             log.terms.append(from, block.last, block.term);
         } catch (IllegalArgumentException e) {
-            throw corrupt("log of " + log.key, "terms that do not fall", String.valueOf(e.getMessage()));
+            throw corrupt("log of " + log.key, "non-decreasing terms", String.valueOf(e.getMessage()));
         }
         log.add(block.first, block.sequence, block.offset, block.length);
         chunks.addLive(chunks.get(block.sequence), block.length + JournalLayout.RECORD_ROOM);

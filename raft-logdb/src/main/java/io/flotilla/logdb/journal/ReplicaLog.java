@@ -7,9 +7,9 @@ import io.flotilla.spi.RecoveredLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known in memory of one replica: its terms, and where each of its blocks is. Blocks stand in order of their first
- * index; the live part of one ends where the next begins. Changed by the writer's thread under the lock of {@link GroupIndex}, read by others
- * under that lock. About 300 bytes for a replica with few blocks, and 24 for each block more.
+ * The in-memory index of one replica: its terms and block locations, ordered by first index. A block's live range ends
+ * where the next begins. Written by the writer thread and read by others under the lock of {@link GroupIndex}. Takes
+ * about 300 bytes, plus 24 per block.
  */
 final class ReplicaLog {
     private static final long[] NONE = {};

@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
-/** The small records of a store: bytes under a name, each a value of its own. */
+/** Reads and writes metadata records: named byte arrays, each stored as one checksummed value. */
 final class SmallRecords {
     private SmallRecords() {}
 

@@ -8,9 +8,8 @@ import io.flotilla.model.TermRuns;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a batch makes of one replica, tried out before anything is written: refuses what the rules of a log do not allow. Owned by
- * the writer's thread. A log that only grows and forgets its beginning, the usual case, is followed by its ends;
- * {@link #terms} is a copy that is made when a batch does more.
+ * A replica's state after the current batch, computed and validated before anything is written. Appends and prefix
+ * compaction only move the log's bounds; other changes work on a copy in {@link #terms}. Owned by the writer thread.
  */
 final class StagedLog {
     /** The chunk of the batch that holds the replica's newest record so far; -1 for none. */

@@ -8,7 +8,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** The state of a replica under its own key: term and vote, and a log summary. A mutable carrier that is used again. */
+/** The value under a replica's own key: term, vote and log summary. Mutable and reused. */
 final class StateRecord {
     private final UnsafeBuffer bytes = new UnsafeBuffer(new byte[JournalLayout.STATE_LENGTH]);
     private long groupId;

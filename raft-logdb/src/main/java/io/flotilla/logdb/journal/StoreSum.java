@@ -7,8 +7,8 @@ import io.flotilla.spi.LogDbException;
 import org.agrona.DirectBuffer;
 
 /**
- * The sum over all values of a store, which its header keeps: each commit changes it along. A value that was lost, that is an older one, or that was removed
- * and is back, is sound in itself; what gives it away is that the sum is another. Owned by the writer's thread.
+ * An incremental checksum over all values, kept in the header. It detects missing, stale and resurrected values, which
+ * their own checksums cannot. Owned by the writer thread.
  */
 final class StoreSum {
     /** Of what is committed. */

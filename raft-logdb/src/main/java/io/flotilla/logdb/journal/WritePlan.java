@@ -12,11 +12,11 @@ import java.util.List;
 import org.agrona.collections.IntArrayList;
 
 /**
- * What a batch will write: records in the order of the journal, and where chunks are cut. Checked against the rules of a log while it
- * grows; nothing of it has an effect before it is published. Used again for every batch; owned by the writer's thread.
+ * The records that a batch will write, in journal order, and their chunk boundaries. Writes are validated as they are
+ * added and have no effect until published. Reused for every batch; owned by the writer thread.
  *
- * <p>Within one chunk a replica only grows or forgets its beginning. A block that replaces others of the same chunk, or follows there
- * what emptied the log, begins a chunk of its own: the order of origins is then the order in which things were said.
+ * <p>Within one chunk a log is only appended to or compacted. A block that overwrites entries of the current chunk, or
+ * follows a reset in it, starts a new chunk, so that recovery can order writes by chunk sequence.
  */
 final class WritePlan {
     private final GroupIndex index;

@@ -6,8 +6,8 @@ import java.util.zip.CRC32C;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * Every offset of the store's layout, version 4. Numbers are little endian in values and big endian in keys, where byte order is sorting order.
- * {@code FORMAT.md} of this module tells why.
+ * The byte layout of format version 4; see {@code FORMAT.md}. Numbers are little endian in values and big endian in
+ * keys, so that keys sort numerically. A "small record" is a metadata record.
  *
  * <pre>
  * keys                                            values
@@ -176,7 +176,7 @@ public final class JournalLayout {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         if (bytes.length >= MAX_KEY_LENGTH) {
             throw new IllegalArgumentException(
-                    "a record's key has at most " + (MAX_KEY_LENGTH - 1) + " bytes, not " + bytes.length);
+                    "a record key may have at most " + (MAX_KEY_LENGTH - 1) + " bytes, not " + bytes.length);
         }
         key.putByte(0, SMALL_KEY);
         key.putBytes(1, bytes);

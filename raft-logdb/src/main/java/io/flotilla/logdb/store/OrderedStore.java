@@ -6,11 +6,10 @@ import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port below the journal: a transactional map from byte keys to byte values in unsigned byte order. {@code LmdbStore} is the one that
- * ships; a simulator brings its own.
+ * A transactional map from byte keys, in unsigned order, to byte values. Implemented over LMDB and in the simulator.
  *
- * <p>Threads: write transactions by one thread, one at a time; read transactions by any thread, beside it, each for one bounded
- * copy. All methods may block.
+ * <p>There is one write transaction at a time. Any thread may run short read transactions concurrently. All methods may
+ * block.
  */
 public interface OrderedStore extends AutoCloseable {
     /** Space reserved for transactions that free space on a full disk. */

@@ -10,12 +10,11 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The first value of a store: says that it is one of ours, of which version, and what all other values come to ({@code StoreSum}). A store has version 3 until it
- * has commit files.
+ * The first value of a store, with its magic number, version and checksum. The version is 3 until the store has a WAL.
  *
- * @param sum of all other values
- * @param fileId tells the store's commit files from others; 0 if it has none
- * @param commit number of the commit that wrote this, and with it of the last one that the store holds; 0 without commit files
+ * @param sum checksum over all other values
+ * @param fileId identifies this store's WAL files; 0 without a WAL
+ * @param commit number of the commit that wrote this header; 0 without a WAL
  */
 public record StoreHeader(long sum, long fileId, long commit) {
     /** Writes it into {@code to}, of {@link #length} bytes. */
@@ -50,7 +49,7 @@ public record StoreHeader(long sum, long fileId, long commit) {
      */
     public static StoreHeader check(DirectBuffer value, String store) throws LogDbException {
         if (value.capacity() < JournalLayout.HEADER_MIN_LENGTH || value.getLong(0, LE) != JournalLayout.STORE_MAGIC) {
-            throw foreign(store, "a header of something else");
+            throw foreign(store, "an unknown header");
         }
         UnsafeBuffer bytes =
                 new UnsafeBuffer(new byte[Math.min(value.capacity(), JournalLayout.HEADER_WITH_FILES_LENGTH)]);
@@ -88,7 +87,7 @@ public record StoreHeader(long sum, long fileId, long commit) {
         return new LogDbException(
                 Reason.FOREIGN,
                 store + ": expected a Flotilla log store or an empty directory, found " + found
-                        + ": name another directory");
+                        + ": choose another directory");
     }
 
     private static LogDbException corrupt(String store, String expected, Object found) {

@@ -1,6 +1,6 @@
 package io.flotilla.logdb.store;
 
-/** Numbers of as many bytes as they need: 7 bits a byte, the lowest first, the high bit on all but the last. */
+/** Variable-length integers (LEB128): 7 bits per byte, lowest first, with the high bit set on all but the last byte. */
 public final class Varint {
     /** Bytes that any number takes at most. */
     public static final int MAX_LENGTH = 10;

@@ -1,6 +1,6 @@
 package io.flotilla.logdb.wal;
 
-/** Runs one task at a time beside the writer's thread: a thread in production, a simulator when it likes. Used by the writer's thread. */
+/** Runs one task at a time concurrently with the writer, on a thread or under the simulator. Called by the writer. */
 interface Background extends AutoCloseable {
     /** Begins a task, once the one before has ended. */
     void start(Runnable task);

@@ -7,7 +7,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Runs tasks on a thread of its own, which is there only while there is something to do. */
+/** Runs tasks on a dedicated thread, which exits when idle. */
 public final class BackgroundThread implements Background {
     private static final long IDLE_SECONDS = 10;
 
@@ -41,7 +41,7 @@ public final class BackgroundThread implements Background {
                 interrupted =
                         true; // LMDB breaks when it is closed or written beside the task: nobody goes on before it ends
             } catch (ExecutionException e) {
-                throw new IllegalStateException("a task in the background failed: " + e.getCause(), e);
+                throw new IllegalStateException("a background task failed: " + e.getCause(), e);
             }
         }
         last = null;

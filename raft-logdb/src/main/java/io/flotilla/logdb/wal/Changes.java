@@ -12,8 +12,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of an ordered store that are kept in memory: those of one transaction, or all that are durable in a commit file and not yet in the store behind it.
- * Changed by the writer's thread; {@link #touches}, {@link #get} and {@link #seen} may be asked by any thread beside it.
+ * In-memory changes to an ordered store: those of one transaction, or those in the WAL that await a checkpoint. Only
+ * the writer modifies them; any thread may call {@link #touches}, {@link #get} and {@link #seen}.
  */
 final class Changes {
     /** Sees what becomes of a key: {@code value} null when it is deleted. */

@@ -14,21 +14,18 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered store with commit files in front. A small transaction is appended to a file, with one write and one flush, and is durable; the store behind takes in
- * what has gathered, in one transaction and beside the writer, while the other file fills. A large one goes there directly, with all that waits.
+ * Adds a write-ahead log (WAL) to a backing store. A small transaction becomes durable with one write and one fsync of
+ * a WAL file. One file is checkpointed into the backing store in the background while the other fills. A large
+ * transaction goes directly to the backing store, together with all pending changes.
  *
- * <pre>
- *   small ── write, flush ──▶ file 0, file 1 ── about a megabyte at a time, in the background ──▶ store behind
- *   large ────────────────────── with all that waits ──────────────────────────────────────────▶ store behind
- * </pre>
+ * <p>Every transaction writes the header with its commit number ({@link StoreHeader#commit}). The backing store's
+ * header therefore tells which WAL records are obsolete.
  *
- * <p>Each transaction writes the store's header, which numbers it ({@link StoreHeader#commit}). So the header behind tells up to which number everything is
- * there, and what a file holds of that is old, wherever it stands.
+ * <p>The WAL is created after the first few commits. It is bypassed whenever the backing store cannot reserve space for
+ * all of it, so a checkpoint or a replay always has space.
  *
- * <p>A store gets its files after some commits; while the store behind may be out of room for all that can wait, nothing waits: transactions go there directly,
- * and it can refuse them. So what waits always finds room, also when the store is opened again.
- *
- * <p>Views read chunks, whose values never change, and small records; everything else is read by the writer, and by the opening, when nothing waits.
+ * <p>Read transactions access only chunks, which are immutable, and metadata records. Other keys are read by the
+ * writer, or during recovery when nothing is pending.
  */
 public final class CommitFileStore implements OrderedStore {
     /**
@@ -225,7 +222,7 @@ public final class CommitFileStore implements OrderedStore {
     private boolean append(Changes changes) throws LogDbException {
         DirectBuffer header = changes.get(new byte[] {JournalLayout.HEADER_KEY});
         if (header == null) {
-            throw new IllegalStateException("a transaction writes the header, which numbers it");
+            throw new IllegalStateException("the transaction did not write the header with its commit number");
         }
         long number = StoreHeader.check(header, name()).commit();
         CommitRecord.encode(changes, fileId, number, record);
@@ -238,7 +235,8 @@ public final class CommitFileStore implements OrderedStore {
         } catch (IOException e) {
             LogDbException fenced = new LogDbException(
                     Reason.FENCED,
-                    files.name(file) + ": a write or flush failed, nothing more is written: " + e.getMessage(),
+                    files.name(file) + ": a write or flush failed, so the store accepts no more writes: "
+                            + e.getMessage(),
                     e);
             failure = fenced;
             throw fenced;
@@ -287,8 +285,7 @@ public final class CommitFileStore implements OrderedStore {
         } catch (LogDbException e) {
             failure = e;
         } catch (RuntimeException e) {
-            failure = new LogDbException(
-                    Reason.FENCED, name() + ": what the commit files hold was not taken in: " + e, e);
+            failure = new LogDbException(Reason.FENCED, name() + ": checkpointing the write-ahead log failed: " + e, e);
         }
     }
 

@@ -4,11 +4,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The port below {@link CommitFileStore}: two files of fixed length, of which one fills while the store behind takes in what is in the other. {@link
- * DiskCommitFiles} is the one that ships; a simulator brings its own. After an {@link IOException} of {@link #write} or {@link #flush} nothing in the files is
- * known any more, and neither is called again; a {@link Full} disk spoils what was being written and nothing else.
- *
- * <p>Threads: one at a time.
+ * The two fixed-size WAL files of a {@link CommitFileStore}, on disk or simulated. After an {@link IOException} from
+ * {@link #write} or {@link #flush} their contents are unknown and neither is called again. {@link Full} invalidates
+ * only the record being written. Used by one thread at a time.
  */
 public interface CommitFiles extends AutoCloseable {
     /** Number of the files. */

@@ -10,8 +10,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One commit in a commit file: everything that a transaction of the journal changes. Begins at a page and is filled up to the next with zeros, so that no write
- * touches what was written before.
+ * A WAL record with all changes of one transaction. It is page-aligned and padded with zeros, so a write never touches
+ * an earlier record.
  *
  * <pre>
  *   0  i32 magic
@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  *  32      changes by key: i32 length of the key, i32 length of the value (-1: the key is deleted), key, value
  * </pre>
  *
- * @param number of the commit
- * @param position where it begins in its file
- * @param length without the zeros behind it
+ * @param number the commit number
+ * @param position byte offset in its file
+ * @param length bytes, excluding padding
  */
 public record CommitRecord(long number, int position, int length) {
     static final int PAGE_BYTES = 4096;

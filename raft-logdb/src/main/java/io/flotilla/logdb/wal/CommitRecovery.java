@@ -14,11 +14,11 @@ import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings what is in a store's commit files alone into the store behind them, in one durable transaction. Until then nothing in the files is believed: after a
- * failed flush the page cache can show what the disk does not have.
+ * Replays the WAL into the backing store in one durable transaction. The WAL is not trusted before that, because after
+ * a failed fsync the page cache can hold data that the disk does not.
  *
- * <p>Each commit was flushed before the next was written. So the last one may be there in part, which nobody was told of; a whole one behind one that is missing
- * says that the missing one was whole.
+ * <p>Each record was synced before the next was written. A torn last record was thus never acknowledged, whereas a gap
+ * before a valid record is corruption.
  */
 final class CommitRecovery {
     /** A whole record, and the content of its file. */
@@ -75,8 +75,10 @@ final class CommitRecovery {
         } catch (IOException e) {
             throw new LogDbException(
                     Reason.UNUSABLE,
-                    files.name(file) + ": cannot be read, and the newest commits may be there alone: " + e
-                            + ". Put the file back; without it this host's replicas have to be rebuilt from their"
+                    files.name(file)
+                            + ": cannot read this write-ahead log file, which may hold the only copy of recent commits: "
+                            + e
+                            + ". Restore the file, or rebuild this host's replicas from their"
                             + " groups",
                     e);
         }
@@ -103,7 +105,7 @@ final class CommitRecovery {
                         each.file,
                         "commit " + expected + " before commit " + entry.getKey() + " at byte "
                                 + each.record.position(),
-                        "nothing whole");
+                        "no valid record");
             }
             if (!each.record.addTo(changes, each.content)) {
                 throw corrupt(each.file, "changes in commit " + expected, "something else");

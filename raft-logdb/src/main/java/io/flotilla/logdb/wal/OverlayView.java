@@ -7,8 +7,8 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of what waits in commit files, and of all that the store behind has. Chunks that were deleted since it began are still there; of all else it has what was
- * written last.
+ * A read transaction that overlays pending WAL changes on the backing store. Chunks deleted since it began stay
+ * visible; other keys have their latest value.
  */
 record OverlayView(PendingChanges waiting, OrderedStore.Read behind) implements OrderedStore.Read {
     @Override
@@ -37,6 +37,6 @@ record OverlayView(PendingChanges waiting, OrderedStore.Read behind) implements 
     }
 
     static UnsupportedOperationException scansNothing() {
-        return new UnsupportedOperationException("the journal scans when it opens, and nothing waits then");
+        return new UnsupportedOperationException("scans are supported only when no WAL changes are pending");
     }
 }

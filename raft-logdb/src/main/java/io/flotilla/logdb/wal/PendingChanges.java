@@ -6,10 +6,10 @@ import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is durable in the commit files of a store and not in the store behind them.
+ * Changes that are durable in the WAL but not yet in the backing store.
  *
- * @param older being taken in; null while nothing is
- * @param newer what has gathered since
+ * @param older the changes being checkpointed; null if there are none
+ * @param newer the changes since that checkpoint began
  */
 record PendingChanges(@Nullable Changes older, Changes newer) {
     boolean isEmpty() {

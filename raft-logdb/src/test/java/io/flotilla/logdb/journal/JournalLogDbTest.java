@@ -139,7 +139,7 @@ class JournalLogDbTest extends LogDbContract {
         db.save(batch(append(KEY, 1, block(KEY, 1, 3, 1)), append(new ReplicaKey(10, 2), 1, block(KEY, 1, 3, 1))));
         byte[] chunk = lastValue().clone();
 
-        checkRefused(chunk, JournalLayout.CHUNK_RECORDS, 1, "its last record to end where all do");
+        checkRefused(chunk, JournalLayout.CHUNK_RECORDS, 1, "the last record to end at the declared length");
         checkRefused(chunk, JournalLayout.CHUNK_RECORDS, 3, "a record of version 3");
         checkRefused(chunk, JournalLayout.CHUNK_RECORDS, 0, "a record count that fits");
         checkRefused(chunk, JournalLayout.CHUNK_RECORDS, 1 << 30, "a record count that fits");

@@ -164,7 +164,7 @@ class CommitFileStoreTest {
         assertThatThrownBy(() -> open(without))
                 .isInstanceOfSatisfying(
                         LogDbException.class, e -> assertThat(e.reason()).isEqualTo(Reason.UNUSABLE))
-                .hasMessageContainingAll("memory/commits0", "cannot be read", "Put the file back");
+                .hasMessageContainingAll("memory/commits0", "cannot read", "Restore the file");
     }
 
     @Test

@@ -15,8 +15,8 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives a {@link ConcurrentStateMachine}: update, preparing, recovery and close exclude one another, and close waits for
- * saving to end; the rest is free.
+ * Adapts a {@link ConcurrentStateMachine}. Updates, snapshot preparation and recovery are mutually exclusive. Close
+ * waits for these and for a snapshot being saved. Lookups may overlap any call.
  */
 public final class ManagedConcurrent<C> implements ManagedStateMachine {
     private final ConcurrentStateMachine<C> machine;

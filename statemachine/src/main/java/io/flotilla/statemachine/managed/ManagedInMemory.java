@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
-/** Drives a {@link StateMachine}: update, recovery and close exclude everything, lookups and saving share. */
+/**
+ * Adapts a {@link StateMachine}. Updates, recovery and close are exclusive; lookups and snapshots may overlap each
+ * other.
+ */
 public final class ManagedInMemory implements ManagedStateMachine {
     private final StateMachine machine;
     /** Shared by lookups and saving, exclusive for whatever changes the state. */

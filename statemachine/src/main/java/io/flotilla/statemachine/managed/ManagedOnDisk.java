@@ -15,8 +15,8 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives a {@link OnDiskStateMachine}: open, update, sync, preparing, recovery and close exclude one another, and close waits
- * for saving to end; lookups and saving are free.
+ * Adapts an {@link OnDiskStateMachine}. Open, update, sync, snapshot preparation and recovery are mutually exclusive.
+ * Close waits for these and for a snapshot being saved. Lookups may overlap any call.
  */
 public final class ManagedOnDisk<C> implements ManagedStateMachine {
     private final OnDiskStateMachine<C> machine;

@@ -11,15 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user's state machine as the engine sees it. {@link #update}, {@link #sync}, {@link #prepareSnapshot} and {@link
- * #recoverFromSnapshot} are called by one thread at a time; {@link #lookup} by any thread: the adapter guards what the
- * kind's contract says must be guarded.
+ * A state machine of any kind, with the locking that its contract requires. One thread at a time calls {@link #update},
+ * {@link #sync}, {@link #prepareSnapshot} and {@link #recoverFromSnapshot}. Any thread may call {@link #lookup}.
  */
 public interface ManagedStateMachine extends AutoCloseable {
-    /** Which contract the machine behind this keeps. */
+    /** Returns the kind of the underlying state machine. */
     StateMachineKind kind();
 
-    /** Opens the machine. @return its last applied index; 0 for a machine in memory, and for a new one on disk */
+    /** Opens the state machine and returns its last applied index, or 0 if it is in memory or new. */
     long open(StopSignal stop) throws Exception;
 
     /** Applies a batch. Afterwards every command has its result. */
@@ -39,7 +38,7 @@ public interface ManagedStateMachine extends AutoCloseable {
         return false;
     }
 
-    /** Makes applied commands durable; nothing for a machine in memory. */
+    /** Makes applied commands durable. Does nothing for an in-memory state machine. */
     void sync() throws Exception;
 
     /** The point-in-time handle for {@link #saveSnapshot}; null where the kind has none. */
@@ -54,8 +53,8 @@ public interface ManagedStateMachine extends AutoCloseable {
     void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception;
 
     /**
-     * Closes the machine, once; later calls of anything but this throw {@link IllegalStateException}. Waits for a call of {@link
-     * #saveSnapshot} that runs: stop it by its signal first.
+     * Closes the state machine; later calls throw {@link IllegalStateException}. Waits for a running
+     * {@link #saveSnapshot}, so stop that through its signal first. Idempotent.
      */
     @Override
     void close() throws Exception;

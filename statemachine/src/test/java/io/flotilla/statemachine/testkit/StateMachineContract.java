@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What any state machine must keep, of any kind: its author extends this class, says how to make one, what to command and what to
- * ask, and runs it as a JUnit test.
+ * JUnit tests that every state machine must pass. Extend this class and supply a factory, commands and queries.
  *
  * <pre>{@code
  * class CounterTest extends StateMachineContract {
@@ -42,10 +41,13 @@ public abstract class StateMachineContract {
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test
     Path root;
 
-    /** Makes machines whose files, if they have any, lie in {@code directory}; it exists. Two directories know nothing of each other. */
+    /**
+     * Returns a factory for state machines that keep any files in the existing {@code directory} and share no other
+     * state.
+     */
     protected abstract StateMachineFactory factory(Path directory) throws Exception;
 
-    /** A command for {@code number}: always the same bytes, valid, and it changes what some query answers. */
+    /** Returns a valid command that changes the result of some query. The same number must give the same bytes. */
     protected abstract byte[] command(int number);
 
     /** A query for {@code number}; its answer must have a meaningful {@code equals}, or be a byte array. */

@@ -1,7 +1,4 @@
-/**
- * What a state machine can be tested with before it meets the engine: {@link
- * io.flotilla.statemachine.testkit.StateMachineContract}, which its author extends, and the batches it is fed with.
- */
+/** Tests a state machine without the engine: extend {@link io.flotilla.statemachine.testkit.StateMachineContract}. */
 @NullMarked
 package io.flotilla.statemachine.testkit;
 
