@@ -40,6 +40,7 @@
                   <artifact>io.flotilla:*:test-jar:tests</artifact>
                   <includes>
                     <include>io/flotilla/sim/**/*.class</include>
+                    <include>io/flotilla/codec/MessageScan*.class</include>
                     <include>io/flotilla/history/**/*.class</include>
                     <include>io/flotilla/testkit/**/*.class</include>
                     <include>io/flotilla/statemachine/testkit/**/*.class</include>
