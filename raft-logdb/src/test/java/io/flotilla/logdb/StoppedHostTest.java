@@ -72,7 +72,7 @@ class StoppedHostTest {
         }
         try (StoppedHost stopped = StoppedHost.open(config("a"))) {
             RepairPlan plan = stopped.plan(1);
-            assertThat(plan.obstacle()).contains("only member already");
+            assertThat(plan.obstacle()).contains("already its only member");
             stopped.discard(1);
             assertThat(stopped.plans()).isEmpty();
         }
