@@ -58,6 +58,7 @@ class PagesTest {
                 Pattern declared = Pattern.compile("\\b(?:class|record|interface|enum) " + name.group(1) + "\\b");
                 if (files.stream()
                         .filter(SourceText::isHandwrittenJava)
+                        .filter(file -> file.text().contains(name.group(1)))
                         .filter(file -> declared.matcher(file.text()).find())
                         .noneMatch(file -> file.text().contains(member))) {
                     missing.add(page.path() + ": " + name.group());
