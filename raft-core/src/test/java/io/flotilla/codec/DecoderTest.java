@@ -306,7 +306,7 @@ class DecoderTest {
         byte[] voters = {1, 2, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 'a', 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 'b', 0, 0, 0};
         assertThatThrownBy(() -> MembershipCodec.decode(voters))
                 .isInstanceOf(CorruptRecordException.class)
-                .hasMessageContaining("found 1 behind 1");
+                .hasMessageContaining("found 1 after 1");
         voters[13] = 2;
         assertThat(MembershipCodec.decode(voters).voters()).hasSize(2);
     }

@@ -64,7 +64,7 @@ class BadConfigTest {
     void foundersThatCannotBeAreRefused() {
         assertThatThrownBy(() -> GroupConfig.founding(1, 1, Map.of(1L, "h1", 2L, "h1")))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
-                .hasMessageContaining("founders 1 and 2")
+                .hasMessageContaining("initial members 1 and 2")
                 .hasMessageContaining("\"h1\"");
         assertThatThrownBy(() -> GroupConfig.founding(1, 1, Map.of(0L, "h0", 1L, "h1")))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)

@@ -191,7 +191,7 @@ class CallerTest {
         assertThat(all.subList(0, 1_024)).noneMatch(CompletableFuture::isDone);
         assertThat(sim.failure(all.get(1_024)))
                 .isInstanceOf(FlotillaException.Busy.class)
-                .hasMessageContaining("1024 callers");
+                .hasMessageContaining("1024 pending ready calls");
     }
 
     @Test
@@ -202,7 +202,7 @@ class CallerTest {
         assertThat(all.subList(0, 65_536)).noneMatch(CompletableFuture::isDone);
         assertThat(sim.failure(all.get(65_536)))
                 .isInstanceOf(FlotillaException.Busy.class)
-                .hasMessageContaining("65536 callers");
+                .hasMessageContaining("65536 requests");
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(3, CounterMachine.factory());
         sim.await(all.get(0));

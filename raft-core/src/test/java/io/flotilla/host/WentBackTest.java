@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** A host whose directory went back in time has forgotten what it promised: it takes part with nobody, and says so. */
 class WentBackTest {
-    private static final String WORDS = "rolled back";
+    private static final String WORDS = "was rolled back";
 
     private final SimGroups sim = SimGroups.ready(21, 2);
 

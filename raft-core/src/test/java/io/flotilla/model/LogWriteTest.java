@@ -19,7 +19,7 @@ class LogWriteTest {
         assertThatThrownBy(() -> beginBehind(9, 2, 8))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("[3:1]")
-                .hasMessageContaining("behind 9");
+                .hasMessageContaining("after index 9");
         assertThatThrownBy(() -> beginBehind(0, 2, 9)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> beginBehind(9, 0, 9)).isInstanceOf(IllegalArgumentException.class);
     }
