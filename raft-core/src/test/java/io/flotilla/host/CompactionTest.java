@@ -67,7 +67,7 @@ class CompactionTest {
         sim.startHost(2, disks.factory());
         sim.startHost(3, disks.factory());
         sim.awaitReady();
-        try (LogLines log = new LogLines("Compaction")) {
+        try (LogLines log = new LogLines("log.Compaction")) {
             disks.setFull(true);
             for (long group = 1; group <= 4; group++) {
                 sim.await(sim.propose(1, group, "no space to sync this"));

@@ -12,7 +12,7 @@ final class LogLines implements AutoCloseable {
     private final Logger logger;
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
 
-    /** @param part simple name of a class of package engine */
+    /** @param part a class name relative to the package engine */
     LogLines(String part) {
         logger = (Logger) LoggerFactory.getLogger("io.flotilla.engine." + part);
         lines.start();
