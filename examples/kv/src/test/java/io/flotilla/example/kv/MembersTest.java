@@ -77,7 +77,7 @@ class MembersTest {
         assertThat(send("n2", "POST", "/raft/key?key=a&val=2")).startsWith("200");
         stop("n1");
         start("n1");
-        assertThat(send("n1", "GET", "/readyz")).startsWith("503").contains("has not made this host a member yet");
+        assertThat(send("n1", "GET", "/readyz")).startsWith("503").contains("has not added this host as a member yet");
         awaitAnswer("n2", "POST", "/raft/join?host=n1&addr=" + addressOf(1), "200 " + ok("OK"));
         awaitReady("n1");
         assertThat(send("n1", "GET", "/raft/key?key=a&raw=true&sync=true")).isEqualTo("200 2");

@@ -46,7 +46,7 @@ class RepairCommandTest {
         }
         assertThat(repair(0, "--data.dir=" + directory.resolve("n1")))
                 .contains("group 2: last entry has term")
-                .contains("members now [n1, n2, n3], then [n1]; given up")
+                .contains("current members [n1, n2, n3], after repair [n1]; the repair loses")
                 .contains("Nothing was changed");
         assertThat(repair(0, "--data.dir=" + directory.resolve("n1"), "--apply"))
                 .contains("3 groups repaired");
