@@ -39,6 +39,10 @@ public abstract sealed class FlotillaException extends RuntimeException {
                     null,
                     true);
         }
+
+        public PayloadTooBig(String message) {
+            super(Outcome.NOT_APPLIED, message, null, true);
+        }
     }
 
     /** This host runs no replica of the group. For a proposal that may be forwarded, no connected host does either. */
@@ -142,6 +146,15 @@ public abstract sealed class FlotillaException extends RuntimeException {
         public LookupFailed(Throwable cause) {
             super(Outcome.NOT_APPLIED, "the state machine's lookup failed: " + cause, cause, true);
         }
+
+        /** Creates the error for a lookup that failed on another host. It has no cause. */
+        public static LookupFailed remote(String message) {
+            return new LookupFailed(Outcome.NOT_APPLIED, message);
+        }
+
+        private LookupFailed(Outcome outcome, String message) {
+            super(outcome, message, null, false);
+        }
     }
 
     /** A blocking method was called from a callback or an engine thread, where it could deadlock. */
@@ -182,6 +195,63 @@ public abstract sealed class FlotillaException extends RuntimeException {
                             + expectedIndex + "; read it again with NodeHost.membership",
                     null,
                     false);
+        }
+
+        public MembershipChanged(Outcome outcome, String message) {
+            super(outcome, message, null, false);
+        }
+    }
+
+    /** The session is unknown, closed or evicted, or the command is outside its window. This attempt did not run. */
+    public static final class SessionExpired extends FlotillaException {
+        public SessionExpired(Outcome outcome, String message) {
+            super(outcome, message, null, false);
+        }
+    }
+
+    /** A host runs a release without the requested feature. Upgrade the host that the message names. */
+    public static final class Unsupported extends FlotillaException {
+        public Unsupported(String message) {
+            super(Outcome.NOT_APPLIED, message, null, false);
+        }
+    }
+
+    /** The group was destroyed. Its id cannot be used again. */
+    public static final class GroupDestroyed extends FlotillaException {
+        public GroupDestroyed(Outcome outcome, long groupId) {
+            super(outcome, "group " + groupId + " was destroyed; use another group id", null, false);
+        }
+    }
+
+    /** The call needs the group's data, but the local replica is a witness. */
+    public static final class WitnessReplica extends FlotillaException {
+        public WitnessReplica(long groupId) {
+            super(
+                    Outcome.NOT_APPLIED,
+                    "the replica of group " + groupId
+                            + " on this host is a witness and has no data; use a full replica",
+                    null,
+                    false);
+        }
+    }
+
+    /** The requested log entries have been compacted. */
+    public static final class LogCompacted extends FlotillaException {
+        private final long firstIndex;
+
+        public LogCompacted(long groupId, long index, long firstIndex) {
+            super(
+                    Outcome.NOT_APPLIED,
+                    "entry " + index + " of group " + groupId + " was compacted; the log starts at " + firstIndex
+                            + "; start from a snapshot",
+                    null,
+                    false);
+            this.firstIndex = firstIndex;
+        }
+
+        /** Returns the first index that the log still had. */
+        public long firstIndex() {
+            return firstIndex;
         }
     }
 }

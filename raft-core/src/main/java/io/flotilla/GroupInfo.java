@@ -2,6 +2,7 @@ package io.flotilla;
 
 import io.flotilla.model.Membership;
 import java.util.Collections;
+import java.util.Locale;
 import java.util.SortedMap;
 
 /**
@@ -61,5 +62,10 @@ public record GroupInfo(
                 firstIndex,
                 status,
                 Collections.emptySortedMap());
+    }
+
+    /** Returns {@link #role} as an enum. */
+    public ReplicaRole replicaRole() {
+        return ReplicaRole.valueOf(role.toUpperCase(Locale.ROOT));
     }
 }

@@ -1,5 +1,7 @@
 package io.flotilla;
 
+import io.flotilla.model.MembershipEntry;
+
 /**
  * Receives a host's state changes; see {@link io.flotilla.config.NodeHostConfig.Builder#listener}.
  *
@@ -22,6 +24,18 @@ public interface HostListener {
 
     /** Called when the local replica has been removed from its group. */
     default void onReplicaRemoved(long groupId, long replicaId) {}
+
+    /** Called when a group that had a replica on this host was destroyed. */
+    default void onGroupDestroyed(long groupId) {}
+
+    /** Called when a replica becomes active, and whenever it learns of a newer committed membership. */
+    default void onMembershipChanged(long groupId, MembershipEntry membership) {}
+
+    /** Called when a replica has a new snapshot: taken locally, installed from another member, or found at its start. */
+    default void onSnapshot(SnapshotInfo snapshot) {}
+
+    /** Called when a replica's log was compacted, or is found compacted at its start. It now starts at {@code firstIndex}. */
+    default void onLogCompacted(long groupId, long firstIndex) {}
 
     /** Called when a connection to another host is established. */
     default void onConnected(String hostId) {}

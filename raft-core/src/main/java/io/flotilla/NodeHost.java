@@ -1,58 +1,31 @@
 package io.flotilla;
 
+import io.flotilla.client.Session;
+import io.flotilla.client.SessionCommand;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.engine.Engine;
-import io.flotilla.engine.runtime.FileDirectoryGuard;
-import io.flotilla.engine.runtime.JvmFlags;
-import io.flotilla.engine.runtime.SplitMixRandom;
-import io.flotilla.engine.runtime.SystemClock;
-import io.flotilla.engine.worker.GroupEvents;
-import io.flotilla.engine.worker.Invitation;
-import io.flotilla.host.HostLog;
-import io.flotilla.host.HostMonitor;
-import io.flotilla.host.HostStatus;
-import io.flotilla.host.MachineOpener;
-import io.flotilla.host.ReplicaCatalog;
-import io.flotilla.host.ReplicaLifecycle;
-import io.flotilla.host.ReplicaRegistry;
-import io.flotilla.host.ReplicaStarter;
-import io.flotilla.host.RequestAdmission;
+import io.flotilla.host.HostAssembly;
 import io.flotilla.host.SnapshotExport;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.model.MembershipEntry;
-import io.flotilla.model.ReplicaKey;
-import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
-import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
-import io.flotilla.request.TransferRequest;
-import io.flotilla.spi.AgentRunner;
-import io.flotilla.spi.Clock;
-import io.flotilla.spi.DirectoryGuard;
 import io.flotilla.spi.LogDb;
-import io.flotilla.spi.LogDbException;
-import io.flotilla.spi.RandomSource;
-import io.flotilla.spi.Transport;
-import io.flotilla.spi.TransportException;
 import io.flotilla.statemachine.StateMachineFactory;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -69,53 +42,10 @@ import org.jspecify.annotations.Nullable;
  * {@link FlotillaException.WouldDeadlock} when called from a callback or an engine thread.
  */
 public final class NodeHost implements AutoCloseable {
-    /** A listener that takes longer is left behind. */
-    private static final long MONITOR_STOP_MS = 1_000;
+    private final HostAssembly host;
 
-    private final NodeHostConfig config;
-    private final DirectoryGuard.Guarded directory;
-    private final LogDb store;
-    private final Transport transport;
-    private final Engine engine;
-    private final ReplicaRegistry replicas = new ReplicaRegistry();
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final ReplicaLifecycle lifecycle;
-    private final RequestAdmission requests;
-    private final HostStatus status;
-    private final AgentRunner.@Nullable Running monitor;
-
-    private NodeHost(NodeHostConfig config, DirectoryGuard.Guarded directory)
-            throws LogDbException, TransportException {
-        this.config = config;
-        this.directory = directory;
-        Clock configuredClock = config.clock();
-        Clock clock = configuredClock != null ? configuredClock : new SystemClock();
-        RandomSource configuredRandom = config.random();
-        RandomSource random = configuredRandom != null ? configuredRandom : SplitMixRandom.seededBySystem();
-        this.store = config.logDb().open(config.directory().resolve("log"));
-        Transport made = null;
-        Engine running = null;
-        try {
-            made = config.transport().create(config.deployment(), config.hostId(), config.listenAddress(), clock);
-            this.transport = made;
-            running = new Engine(config, store, made, clock, random, events());
-            this.engine = running;
-            this.lifecycle =
-                    new ReplicaLifecycle(config, engine, new ReplicaCatalog(store, engine.snapshots()), replicas);
-            this.requests = new RequestAdmission(config.hostId(), engine, lifecycle, replicas);
-            this.status = new HostStatus(config.hostId(), engine, transport, lifecycle, replicas);
-            this.monitor = monitor(clock);
-        } catch (LogDbException | TransportException | RuntimeException | Error e) {
-            if (running != null) {
-                running.close(CompletableFuture.completedFuture(null), List.of());
-                throw e;
-            }
-            if (made != null) {
-                made.close();
-            }
-            store.close();
-            throw e;
-        }
+    private NodeHost(HostAssembly host) {
+        this.host = host;
     }
 
     /**
@@ -130,22 +60,7 @@ public final class NodeHost implements AutoCloseable {
     public static NodeHost open(NodeHostConfig config) {
         Objects.requireNonNull(config, "config");
         EngineThreads.requireOutside("NodeHost.open");
-        JvmFlags.require();
-        DirectoryGuard configured = config.directoryGuard();
-        DirectoryGuard.Guarded directory =
-                (configured != null ? configured : new FileDirectoryGuard()).guard(config.directory());
-        try {
-            return new NodeHost(config, directory);
-        } catch (LogDbException e) {
-            release(directory);
-            throw new FlotillaException.BadDirectory(String.valueOf(e.getMessage()), e);
-        } catch (TransportException e) {
-            release(directory);
-            throw new FlotillaException.InvalidRequest(String.valueOf(e.getMessage()), e);
-        } catch (RuntimeException | Error e) {
-            release(directory);
-            throw e;
-        }
+        return new NodeHost(HostAssembly.open(config));
     }
 
     /**
@@ -165,36 +80,7 @@ public final class NodeHost implements AutoCloseable {
         Objects.requireNonNull(group, "group");
         Objects.requireNonNull(factory, "factory");
         EngineThreads.requireOutside("startReplica");
-        lifecycle.start(group, factory);
-    }
-
-    /** Who runs the agents sees everything as it is; a monitor is started there only for a listener. */
-    private AgentRunner.@Nullable Running monitor(Clock clock) {
-        HostListener listener = config.listener();
-        if (config.agentRunner() != null && listener == null) {
-            return null;
-        }
-        HostLog log = new HostLog(config.hostId(), clock.nanoTime());
-        return engine.runBeside(new HostMonitor(engine, transport, replicas, clock, log, listener));
-    }
-
-    private GroupEvents events() {
-        return new GroupEvents() {
-            @Override
-            public void onInvited(Invitation invitation) {
-                lifecycle.onInvited(invitation);
-            }
-
-            @Override
-            public void onInstalling(ReplicaHandle handle, InitialState next) {
-                lifecycle.onInstalling(handle, next);
-            }
-
-            @Override
-            public void onRemoved(ReplicaKey key) {
-                lifecycle.onRemoved(key);
-            }
-        };
+        host.lifecycle.start(group, factory);
     }
 
     /**
@@ -205,7 +91,7 @@ public final class NodeHost implements AutoCloseable {
      */
     public void startReplica(long groupId, StateMachineFactory factory) {
         requireOpen();
-        startReplica(lifecycle.recordedSettings(groupId), factory);
+        startReplica(host.lifecycle.recordedSettings(groupId), factory);
     }
 
     /**
@@ -214,7 +100,7 @@ public final class NodeHost implements AutoCloseable {
      */
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
         requireOpen();
-        return lifecycle.stop(groupId);
+        return host.lifecycle.stop(groupId);
     }
 
     /**
@@ -230,7 +116,7 @@ public final class NodeHost implements AutoCloseable {
      */
     public CompletableFuture<@Nullable Void> resume(long groupId) {
         requireOpen();
-        return lifecycle.resume(groupId);
+        return host.lifecycle.resume(groupId);
     }
 
     /**
@@ -248,7 +134,7 @@ public final class NodeHost implements AutoCloseable {
      */
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
         Objects.requireNonNull(payload, "payload");
-        return requests.propose(groupId, payload.length, payload, null, 0, timeout, Routing.FORWARD);
+        return host.requests.propose(groupId, payload.length, payload, null, 0, timeout, Routing.FORWARD);
     }
 
     /**
@@ -260,17 +146,47 @@ public final class NodeHost implements AutoCloseable {
         Objects.requireNonNull(buffer, "buffer");
         Objects.requireNonNull(routing, "routing");
         buffer.boundsCheck(offset, length);
-        return requests.propose(groupId, length, null, buffer, offset, timeout, routing);
+        return host.requests.propose(groupId, length, null, buffer, offset, timeout, routing);
     }
 
     /**
-     * Performs a linearizable read (ReadIndex, Raft thesis §6.4) on the local replica, in any role. Queries are
-     * in-process objects and are not forwarded, so the read fails with {@link FlotillaException.UnknownGroup} if this
-     * host has no replica of the group or its replica was removed.
+     * Proposes or repeats a command that a session has prepared, on this host or on another. It is retried until the
+     * deadline, and applied at most once. See {@link Session#propose(byte[], Duration)} for errors.
+     */
+    public CompletableFuture<ProposalResult> propose(SessionCommand command, Duration timeout) {
+        return host.calls.repeat(command, timeout);
+    }
+
+    /**
+     * Opens a client session, whose proposals are applied at most once. Works on any host.
+     *
+     * @return fails with {@link FlotillaException.Unsupported} if a member of the group runs an older release
+     */
+    public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
+        return host.calls.openSession(groupId, timeout);
+    }
+
+    /**
+     * Performs a linearizable read (ReadIndex, Raft thesis §6.4) on the local replica, in any role.
+     *
+     * <p>If this host has no full replica, a {@code byte[]} query is sent to the leader, whose state machine must answer
+     * with {@code byte[]} or null; each is limited to {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES}. Any other query
+     * then fails with {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica}.
+     *
+     * @param query must not be modified until the read completes
      */
     public CompletableFuture<@Nullable Object> read(long groupId, Object query, Duration timeout) {
-        Objects.requireNonNull(query, "query");
-        return requests.submit(new ReadRequest(groupId, query, Request.timeoutNs(timeout)), timeout);
+        return host.calls.read(groupId, query, ReadRequest.READ_INDEX, timeout);
+    }
+
+    /** Returns lease reads, reads at an index, and reads of the log. */
+    public Reads reads() {
+        return host.reads;
+    }
+
+    /** Returns the calls that list, import, delete and destroy groups and replicas. */
+    public Groups groups() {
+        return host.groups;
     }
 
     /**
@@ -284,51 +200,42 @@ public final class NodeHost implements AutoCloseable {
      */
     public @Nullable Object staleRead(long groupId, Object query) {
         Objects.requireNonNull(query, "query");
-        requireOpen();
-        ReplicaHandle handle = requests.member(groupId);
-        if (engine.isSplitBrain()) {
-            throw ReplicaStarter.takesNoPart(config.hostId(), String.valueOf(engine.failure()));
-        }
-        if (handle.isStuck()) {
-            throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, handle.words(), null);
-        }
-        try {
-            return handle.machine().lookup(query);
-        } catch (FlotillaException e) {
-            throw handle.machine().isClosed() ? handle.lookupFailure(e) : e;
-        } catch (Throwable e) { // whatever user code throws, as for a read
-            throw handle.lookupFailure(e);
-        }
+        return host.reads.stale(groupId, query);
     }
 
     /**
-     * Transfers leadership to a voter. Can be called on any member's host. Completes when the target is the leader
+     * Transfers leadership to a voter. Can be called on any host. Completes when the target is the leader
      * (immediately if it already is), and otherwise fails with the reason.
      */
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, long targetReplicaId, Duration timeout) {
-        return requests.submit(
-                new TransferRequest(groupId, targetReplicaId, Request.timeoutNs(timeout), false), timeout);
+        return host.calls.transfer(groupId, targetReplicaId, timeout);
     }
 
-    /**
-     * As {@link #transferLeadership(long, long, Duration)}, with the voter identified by its host.
-     *
-     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
-     */
+    /** As {@link #transferLeadership(long, long, Duration)}, with the voter identified by its host. */
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, String targetHostId, Duration timeout) {
-        Membership members = handle(groupId).membership();
-        for (Map.Entry<Long, String> voter : members.voters().entrySet()) {
-            if (voter.getValue().equals(targetHostId)) {
-                return transferLeadership(groupId, voter.getKey(), timeout);
-            }
-        }
-        return CompletableFuture.failedFuture(
-                new FlotillaException.InvalidRequest("host \"" + targetHostId + "\" has no voter of group " + groupId
-                        + "; voters are on " + members.voters().values()));
+        return host.calls.transfer(groupId, targetHostId, timeout);
     }
 
     /**
-     * Replaces the membership of a group. New members join as learners. Once they have caught up, joint consensus
+     * Spreads this host's leaderships evenly over the other voters, and finishes the proposals that other hosts have
+     * forwarded to it. Its replicas keep voting and serving. Until {@link #undrain} or a restart, it is given no
+     * leaderships and passes on any that it wins.
+     *
+     * @return the ids of the groups that it still leads, because no other voter could take over before the timeout
+     */
+    public CompletableFuture<List<Long>> drain(Duration timeout) {
+        return host.engine.drain(Request.timeoutNs(timeout));
+    }
+
+    /** Ends a {@link #drain}, so that this host accepts leaderships again. Does not block. */
+    public void undrain() {
+        host.engine.undrain();
+    }
+
+    /**
+     * Replaces the membership of a group. Like all membership calls, it works on any host.
+     *
+     * <p>New members join as learners. Once they have caught up, joint consensus
      * switches to {@code target} and removes all other members. A host in {@code target} that has lost its disk gets a
      * new replica.
      *
@@ -345,7 +252,7 @@ public final class NodeHost implements AutoCloseable {
      *     change replaces this one, and with {@link FlotillaException.InvalidRequest} if {@code target} is invalid
      */
     public CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
-        return requests.change(
+        return host.calls.change(
                 groupId, new MembershipEdit.Replace(new TreeMap<>(target), MembershipEdit.ANY_INDEX), timeout);
     }
 
@@ -363,7 +270,7 @@ public final class NodeHost implements AutoCloseable {
             return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
                     "expectedMembershipIndex must be at least 0, not " + expectedMembershipIndex));
         }
-        return requests.change(
+        return host.calls.change(
                 groupId, new MembershipEdit.Replace(new TreeMap<>(target), expectedMembershipIndex), timeout);
     }
 
@@ -372,7 +279,7 @@ public final class NodeHost implements AutoCloseable {
      * before the call, on any host. It needs a quorum.
      */
     public CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
-        return requests.submit(new MembershipRequest(groupId, Request.timeoutNs(timeout)), timeout);
+        return host.calls.membership(groupId, timeout);
     }
 
     /**
@@ -381,12 +288,10 @@ public final class NodeHost implements AutoCloseable {
      * {@link #reconfigure(long, Map, Duration)} for errors.
      *
      * @param address {@code host:port}, or empty to keep the known address
-     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
      */
     public CompletableFuture<Membership> addMember(long groupId, String hostId, String address, Duration timeout) {
         Objects.requireNonNull(hostId, "hostId");
-        handle(groupId);
-        return requests.change(groupId, new MembershipEdit.OneHost(hostId, MemberSpec.voter(address)), timeout);
+        return host.calls.change(groupId, new MembershipEdit.OneHost(hostId, MemberSpec.voter(address)), timeout);
     }
 
     /**
@@ -396,11 +301,10 @@ public final class NodeHost implements AutoCloseable {
      * @return fails with {@link FlotillaException.InvalidRequest} if the host is the last voter or not a member
      * @throws FlotillaException.InvalidRequest instead, if this host can tell at once that the other is not a member: it is
      *     the leader, or it follows one and has never heard of that host id
-     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
      */
     public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
-        requests.requirePossibleMember(handle(groupId), Objects.requireNonNull(hostId, "hostId"));
-        return requests.change(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
+        host.requests.requirePossibleMember(groupId, Objects.requireNonNull(hostId, "hostId"));
+        return host.calls.change(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
     }
 
     /**
@@ -413,7 +317,7 @@ public final class NodeHost implements AutoCloseable {
      * {@code timeout}; the snapshot may still finish later.
      */
     public CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {
-        return requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)), timeout);
+        return host.requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)), timeout);
     }
 
     /**
@@ -431,7 +335,7 @@ public final class NodeHost implements AutoCloseable {
         Objects.requireNonNull(file, "file");
         EngineThreads.requireOutside("exportSnapshot");
         requireOpen();
-        return SnapshotExport.export(engine, requests, groupId, file);
+        return SnapshotExport.export(host.engine, host.requests, groupId, file);
     }
 
     /**
@@ -445,10 +349,10 @@ public final class NodeHost implements AutoCloseable {
 
     /**
      * Completes when the local replica can serve reads and writes: it is active and knows a leader that has committed
-     * an entry in its term.
+     * an entry in its term. Fails with {@link FlotillaException.Unavailable} if the replica fails or is removed first.
      */
     public CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
-        return requests.submit(new ReadyRequest(groupId, Request.timeoutNs(timeout)), timeout);
+        return host.requests.submit(new ReadyRequest(groupId, Request.timeoutNs(timeout)), timeout);
     }
 
     /**
@@ -463,35 +367,24 @@ public final class NodeHost implements AutoCloseable {
 
     /** Returns the state and metrics of the host and all its replicas. */
     public HostInfo info() {
-        List<GroupInfo> groups = new ArrayList<>();
-        replicas.all().forEach(handle -> groups.add(handle.info()));
-        return new HostInfo(
-                config.deployment(),
-                config.hostId(),
-                transport.localAddress(),
-                engine.identity().storeIncarnation(),
-                groups,
-                new TreeMap<>(transport.connections()),
-                store.info(),
-                engine.counters(),
-                engine.underWay());
+        return host.info();
     }
 
     /** Returns a status text for operators: one line per problem, or a single line starting with "ok". */
     public String status() {
-        return status.words();
+        return host.status.words();
     }
 
     /** Returns the liveness, readiness and current problems of this host. */
     public HostHealth health() {
-        return status.health();
+        return host.status.health();
     }
 
     /**
      * Returns warnings about future problems, such as an expiring certificate; empty if there are none. Does not block.
      */
     public List<String> warnings() {
-        return transport.warnings();
+        return host.transport.warnings();
     }
 
     /**
@@ -506,7 +399,7 @@ public final class NodeHost implements AutoCloseable {
         requireOpen();
         SortedMap<String, String> book = NodeHostConfig.addressBook(hostIdToAddress);
         try {
-            engine.addresses().tell(book);
+            host.engine.addresses().tell(book);
         } catch (IllegalArgumentException e) {
             throw new FlotillaException.InvalidRequest(String.valueOf(e.getMessage()), e);
         }
@@ -518,63 +411,32 @@ public final class NodeHost implements AutoCloseable {
      */
     public SortedMap<String, String> addresses() {
         requireOpen();
-        return engine.addresses().addresses();
+        return host.engine.addresses().addresses();
     }
 
     /** The address that this host listens on. */
     public String localAddress() {
-        return transport.localAddress();
+        return host.transport.localAddress();
     }
 
     /** Blocks until another thread has closed this host with {@link #close}. */
     public void awaitClosed() throws InterruptedException {
         EngineThreads.requireOutside("awaitClosed");
-        closed.await();
+        host.awaitClosed();
     }
 
     /**
-     * Transfers leadership away on a best-effort basis, stops the replicas, workers and transport, and closes the log
+     * {@linkplain #drain Drains} for up to 2 s, then stops the replicas, workers and transport, and closes the log
      * store. Blocks. Each shutdown step that hangs is abandoned after 5 s. Idempotent.
      */
     @Override
     public void close() {
         EngineThreads.requireOutside("NodeHost.close");
-        if (!lifecycle.close()) {
-            return;
-        }
-        boolean interrupted = Thread.interrupted();
-        if (monitor != null) {
-            monitor.stop(MONITOR_STOP_MS);
-        }
-        List<Runnable> closing = new ArrayList<>();
-        replicas.all().forEach(handle -> handle.machine().stopSaving());
-        replicas.all()
-                .forEach(handle -> closing.add(() -> {
-                    var unused = MachineOpener.release(handle);
-                }));
-        try {
-            if (engine.close(lifecycle.startsEnded(), closing)) {
-                release(directory);
-            }
-        } finally {
-            lifecycle.abandonStops();
-            closed.countDown();
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
-
-    private static void release(DirectoryGuard.Guarded directory) {
-        try {
-            directory.release();
-        } catch (IOException e) {
-            throw new java.io.UncheckedIOException("cannot release the data directory lock", e);
-        }
+        host.close();
     }
 
     private ReplicaHandle handle(long groupId) {
-        ReplicaHandle handle = replicas.get(groupId);
+        ReplicaHandle handle = host.replicas.get(groupId);
         if (handle == null) {
             throw new FlotillaException.UnknownGroup(groupId);
         }
@@ -582,6 +444,6 @@ public final class NodeHost implements AutoCloseable {
     }
 
     private void requireOpen() {
-        lifecycle.requireOpen();
+        host.lifecycle.requireOpen();
     }
 }

@@ -22,8 +22,8 @@ import io.flotilla.host.SnapshotImport;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HardState;
-import io.flotilla.model.LogStart;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
@@ -177,6 +177,9 @@ public final class StoppedHost implements AutoCloseable {
             return "the local replica is quarantined: "
                     + record(quarantine, QuarantineRecord.class).reason();
         }
+        if (groupRecord(log.key().groupId()).founding().isWitness(log.key().replicaId())) {
+            return "its replica on this host is a witness and has no data";
+        }
         if (log.terms().lastIndex() == 0) {
             return "the local log is empty";
         }
@@ -197,7 +200,9 @@ public final class StoppedHost implements AutoCloseable {
                 new Member(config.hostId(), address, identity().storeIncarnation(), MemberRole.VOTER, MemberRole.VOTER);
         SortedMap<Long, Member> members = new TreeMap<>();
         members.put(replicaId, only);
-        return Membership.of(members, new TreeSet<>(), before.highestReplicaId() + PASSED_IDS);
+        return Membership.of(members, new TreeSet<>(), before.highestReplicaId() + PASSED_IDS)
+                .withFeatures(new GroupFeatures(
+                        before.features().supported(), before.features().leaseMs(), false));
     }
 
     /**
@@ -288,20 +293,18 @@ public final class StoppedHost implements AutoCloseable {
         ReplicaStarter.requireValidHosts(founding);
         requireNone(groupId, founding.replicaId());
         SnapshotImport imported =
-                SnapshotImport.copy(file, Engine.snapshotStorage(config), config.deployment(), founding);
+                SnapshotImport.copy(file, Engine.snapshotStorage(config), config.deployment(), founding, false);
         SnapshotRecord snapshot = imported.snapshot();
         ReplicaKey key = new ReplicaKey(groupId, founding.replicaId());
-        HardState hardState = new HardState(snapshot.term(), 0, snapshot.index());
-        LogStart start = new LogStart(snapshot.index(), snapshot.term());
         WriteBatch batch = new WriteBatch();
-        batch.writes().add(new LogWrite(key, snapshot.groupUid(), 1, hardState, snapshot.index(), List.of(), 0, start));
+        batch.writes().add(imported.firstWrite());
         put(batch, RecordKeys.groupKey(groupId), imported.group());
         put(batch, RecordKeys.snapshotKey(groupId), snapshot);
         put(batch, RecordKeys.settingsKey(groupId), new StoredRecord.SettingsRecord(founding.withoutFounders()));
         identity();
         save(batch);
-        TermRuns terms = new TermRuns(start.index(), start.term());
-        logs.put(key, new RecoveredLog(key, snapshot.groupUid(), hardState, terms, 1));
+        TermRuns terms = new TermRuns(snapshot.index(), snapshot.term());
+        logs.put(key, new RecoveredLog(key, snapshot.groupUid(), imported.hardState(), terms, 1));
         return new SnapshotInfo(groupId, snapshot.index(), snapshot.term(), snapshot.length());
     }
 
@@ -310,6 +313,9 @@ public final class StoppedHost implements AutoCloseable {
             throw new FlotillaException.InvalidRequest(
                     "group " + groupId + " already has a replica on this host, with id "
                             + groupRecord(groupId).replicaId() + "; discard it first if its data is not needed");
+        }
+        if (records.containsKey(RecordKeys.destroyedKey(groupId))) {
+            throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
         }
         String removed = RecordKeys.removedKey(groupId);
         if (records.containsKey(removed) && record(removed, RemovedRecord.class).replicaId() >= replicaId) {

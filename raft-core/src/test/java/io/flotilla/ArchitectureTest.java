@@ -53,7 +53,7 @@ final class ArchitectureTest {
             Map.entry("spi", List.of("model")),
             Map.entry("codec", List.of("model", "spi", "config", WORDS)),
             Map.entry("config", List.of("model", "spi", WORDS)),
-            Map.entry("client", List.of("model", WORDS)),
+            Map.entry("client", List.of("model", "codec", "config", WORDS)),
             Map.entry("raft", List.of("model", "spi", "codec")),
             Map.entry("rsm", List.of("model", "spi", "codec", "config", WORDS, STATE_MACHINES)),
             Map.entry("request", List.of("model", "spi", "codec", "config", "client", WORDS)),

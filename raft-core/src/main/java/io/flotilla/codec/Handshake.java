@@ -47,6 +47,9 @@ public record Handshake(
     /** Feature: checks the expected membership index of a {@link HostRequest.Reconfigure}. */
     public static final long EXPECTED_MEMBERSHIP = 16;
 
+    /** Feature: serves a {@link GroupCall}. Bits 256 and up are those of {@link io.flotilla.model.GroupFeatures}. */
+    public static final long CALLS = 32;
+
     /** The one protocol version there is. */
     public static final int PROTOCOL_VERSION = 1;
 

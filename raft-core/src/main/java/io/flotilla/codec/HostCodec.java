@@ -17,7 +17,9 @@ import org.agrona.DirectBuffer;
 /**
  * The records of HOST frames: kind 1 {@link Pinned} {@code i64 storeIncarnation}, kind 2 {@link Liveness} {@code i64 processIncarnation}, kind 3 {@link
  * StoreAt} {@code i64 × 4 store point}, kind 4 {@link OtherGroup} {@code i64 groupId, i64 groupUid, u8 hasCommands, u8 isAnswer}, {@link MembershipCodec membership}, kind 5 {@link Orphan} {@code i64 groupId, i64 groupUid, i64 replicaId}, kind 6
- * {@link GroupWanted} {@code i64 groupId}, kind 7 {@link GroupAt} {@code i64 groupId, i64 groupUid, string leaderHost}. Written by {@link FrameWriter}.
+ * {@link GroupWanted} {@code i64 groupId}, kind 7 {@link GroupAt} {@code i64 groupId, i64 groupUid, string leaderHost},
+ * kind 10 {@link HostMessage.Destroyed} {@code i64 groupId, i64 groupUid}, kind 11 {@link HostMessage.Draining} {@code u8 draining},
+ * kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -28,6 +30,9 @@ public final class HostCodec {
     private static final int GROUP_WANTED = 6;
     private static final int GROUP_AT = 7;
     // Kinds 8 and 9 are retired (shared ReadIndex rounds of release a3cde04).
+    private static final int DESTROYED = 10;
+    private static final int DRAINING = 11;
+    private static final int LEADER_COUNT = 12;
     private static final int ORPHAN_LENGTH = 3 * Long.BYTES;
     private static final int OTHER_GROUP_HEAD = 2 * Long.BYTES + 2;
     private static final int STORE_POINT_LENGTH = 4 * Long.BYTES;
@@ -65,6 +70,15 @@ public final class HostCodec {
                     sink.accept(new GroupAt(body.readLong(), body.readLong(), body.readString(Limits.MAX_NAME_BYTES)));
                     body.requireEnd();
                 }
+                case DESTROYED ->
+                    sink.accept(new HostMessage.Destroyed(
+                            readAll(body, 2 * Long.BYTES).readLong(), body.readLong()));
+                case DRAINING ->
+                    sink.accept(
+                            new HostMessage.Draining(readAll(body, Byte.BYTES).readBoolean()));
+                case LEADER_COUNT ->
+                    sink.accept(new HostMessage.LeaderCount(
+                            readAll(body, Integer.BYTES).readInt()));
                 default -> skipped++;
             }
         }
@@ -110,6 +124,15 @@ public final class HostCodec {
             int name = at.leaderHost().getBytes(StandardCharsets.UTF_8).length;
             return RecordWalker.HEADER_LENGTH + 2 * Long.BYTES + Short.BYTES + name;
         }
+        if (message instanceof HostMessage.Destroyed) {
+            return RecordWalker.HEADER_LENGTH + 2 * Long.BYTES;
+        }
+        if (message instanceof HostMessage.Draining) {
+            return RecordWalker.HEADER_LENGTH + Byte.BYTES;
+        }
+        if (message instanceof HostMessage.LeaderCount) {
+            return RecordWalker.HEADER_LENGTH + Integer.BYTES;
+        }
         int body = message instanceof StoreAt ? STORE_POINT_LENGTH : Long.BYTES;
         return RecordWalker.HEADER_LENGTH + (message instanceof Orphan ? ORPHAN_LENGTH : body);
     }
@@ -147,6 +170,16 @@ public final class HostCodec {
             frame.appendLong(at.groupId());
             frame.appendLong(at.groupUid());
             frame.appendString(at.leaderHost(), Limits.MAX_NAME_BYTES);
+        } else if (message instanceof HostMessage.Destroyed destroyed) {
+            kind = DESTROYED;
+            frame.appendLong(destroyed.groupId());
+            frame.appendLong(destroyed.groupUid());
+        } else if (message instanceof HostMessage.Draining draining) {
+            kind = DRAINING;
+            frame.appendByte(draining.draining() ? 1 : 0);
+        } else if (message instanceof HostMessage.LeaderCount count) {
+            kind = LEADER_COUNT;
+            frame.appendInt(count.leaders());
         } else {
             throw new AssertionError("no encoding for message type " + message.getClass());
         }

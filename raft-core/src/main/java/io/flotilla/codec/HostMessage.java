@@ -38,4 +38,13 @@ public sealed interface HostMessage {
      * @param leaderHost of the leader's host; empty if none is known
      */
     record GroupAt(long groupId, long groupUid, String leaderHost) implements HostMessage {}
+
+    /** The entry that destroys this group is committed. */
+    record Destroyed(long groupId, long groupUid) implements HostMessage {}
+
+    /** The sender wants no leaderships, or wants them again. A draining host repeats this about once a second. */
+    record Draining(boolean draining) implements HostMessage {}
+
+    /** The sender runs the leader balancer and leads this many groups. */
+    record LeaderCount(int leaders) implements HostMessage {}
 }

@@ -1,5 +1,6 @@
 package io.flotilla.codec;
 
+import io.flotilla.model.EntryKind;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.MembershipEdit;
 import java.util.SortedMap;
@@ -17,9 +18,31 @@ public sealed interface HostRequest {
     /** How long the caller will still wait, in milliseconds, at least 0. */
     int timeoutMs();
 
-    /** Propose a command. The payload is read only. */
+    /** Hands a read-only payload to the leader. {@code kind} is an {@link EntryKind} or {@link GroupCall#KIND}. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
-    record Propose(long requestId, long groupId, long groupUid, int timeoutMs, byte[] payload) implements HostRequest {}
+    record Propose(long requestId, long groupId, long groupUid, int timeoutMs, byte[] payload, byte kind)
+            implements HostRequest {
+        public Propose(long requestId, long groupId, long groupUid, int timeoutMs, byte[] payload) {
+            this(requestId, groupId, groupUid, timeoutMs, payload, EntryKind.COMMAND);
+        }
+    }
+
+    /** As {@link io.flotilla.model.Message.Invite}, for a witness. There is no response. */
+    record WitnessInvite(long requestId, long groupId, long groupUid, int timeoutMs, long from, long to, long store)
+            implements HostRequest {}
+
+    /** A whole snapshot file without state, for a witness that is behind the leader's log. There is no response. */
+    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    record WitnessSnapshot(
+            long requestId,
+            long groupId,
+            long groupUid,
+            int timeoutMs,
+            long index,
+            long term,
+            long checksum,
+            byte[] file)
+            implements HostRequest {}
 
     /** Hand leadership over to the replica {@code target}. */
     record Transfer(long requestId, long groupId, long groupUid, int timeoutMs, long target) implements HostRequest {}

@@ -1,6 +1,7 @@
 package io.flotilla.codec;
 
 import io.flotilla.config.Limits;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
@@ -27,6 +28,9 @@ import org.agrona.concurrent.UnsafeBuffer;
  * u8 count of outgoing,  then for each: i64 replicaId
  *
  * role, target: 1 voter, 2 learner, 3 witness, 4 leaving
+ *
+ * Version 3 is version 2 with i64 supported features, i32 leaseMs and u8 destroyed after the version,
+ * and u8 witness after each member.
  * </pre>
  */
 public final class MembershipCodec {
@@ -35,6 +39,9 @@ public final class MembershipCodec {
 
     /** The version that says all that is known of each member. */
     public static final int DETAILED_VERSION = 2;
+
+    /** The version of groups that use optional features. Release a3cde04 cannot read it. */
+    public static final int FEATURES_VERSION = 3;
 
     /** Members of both halves of a joint membership. */
     private static final int MAX_REPLICAS = 2 * Limits.MAX_MEMBERS;
@@ -77,13 +84,16 @@ public final class MembershipCodec {
             int version = reader.readByte();
             Membership membership = switch (version) {
                 case VERSION -> readPlain(reader);
-                case DETAILED_VERSION -> readDetailed(reader);
+                case DETAILED_VERSION -> readDetailed(reader, GroupFeatures.NONE);
+                case FEATURES_VERSION ->
+                    readDetailed(reader, new GroupFeatures(reader.readLong(), reader.readInt(), reader.readBoolean()));
                 default ->
                     throw new BadFrameException(
-                            "version must be " + VERSION + " or " + DETAILED_VERSION + ", found " + version);
+                            "version must be " + VERSION + " to " + FEATURES_VERSION + ", found " + version);
             };
             reader.requireEnd();
-            if (membership.isPlain() != (version == VERSION)) {
+            if (membership.isPlain() != (version == VERSION)
+                    || membership.features().equals(GroupFeatures.NONE) == (version == FEATURES_VERSION)) {
                 throw new BadFrameException("version " + version + " does not match the encoded content");
             }
             return membership;
@@ -119,7 +129,14 @@ public final class MembershipCodec {
     }
 
     private static void putDetailed(FrameBuffer body, Membership membership) {
-        body.appendByte(DETAILED_VERSION);
+        GroupFeatures features = membership.features();
+        boolean hasFeatures = !features.equals(GroupFeatures.NONE);
+        body.appendByte(hasFeatures ? FEATURES_VERSION : DETAILED_VERSION);
+        if (hasFeatures) {
+            body.appendLong(features.supported());
+            body.appendInt(features.leaseMs());
+            body.appendByte(features.destroyed() ? 1 : 0);
+        }
         body.appendLong(membership.highestReplicaId());
         body.appendByte(membership.members().size());
         membership.members().forEach((id, member) -> {
@@ -130,6 +147,9 @@ public final class MembershipCodec {
             putHost(body, id, member.hostId());
             body.appendString(member.address(), Limits.MAX_NAME_BYTES);
             body.appendLong(member.storeIncarnation());
+            if (hasFeatures) {
+                body.appendByte(member.witness() ? 1 : 0);
+            }
         });
     }
 
@@ -159,7 +179,7 @@ public final class MembershipCodec {
         return members;
     }
 
-    private static Membership readDetailed(PayloadReader reader) throws BadFrameException {
+    private static Membership readDetailed(PayloadReader reader, GroupFeatures features) throws BadFrameException {
         long highest = reader.readLong();
         int count = readCount(reader, MAX_REPLICAS);
         SortedMap<Long, Member> members = new TreeMap<>();
@@ -173,10 +193,12 @@ public final class MembershipCodec {
                 outgoing.add(last);
             }
             String host = reader.readName(Limits.MAX_NAME_BYTES);
-            members.put(
-                    last, new Member(host, reader.readString(Limits.MAX_NAME_BYTES), reader.readLong(), role, target));
+            String address = reader.readString(Limits.MAX_NAME_BYTES);
+            long store = reader.readLong();
+            boolean witness = !features.equals(GroupFeatures.NONE) && reader.readBoolean();
+            members.put(last, new Member(host, address, store, role, target, witness));
         }
-        Membership membership = Membership.of(members, outgoing, highest);
+        Membership membership = Membership.of(members, outgoing, highest).withFeatures(features);
         requireFew(membership.all().size());
         return membership;
     }

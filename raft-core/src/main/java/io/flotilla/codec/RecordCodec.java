@@ -45,6 +45,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  *          11 Seen       name hostId, i64 × 4 store point
  *          12 Settings   i64 groupId, i64 replicaId, i32 electionTimeoutMs, i64 maxUncommittedBytes,
  *                      i64 snapshotAfterEntries, i64 snapshotAfterBytes
+ *          13 Features   name hostId, i64 feature bits
+ *          14 Sessions   i64 index, i64 commandIndex, session table to the end
  * </pre>
  */
 public final class RecordCodec {
@@ -67,6 +69,8 @@ public final class RecordCodec {
     private static final int OPENING = 10;
     private static final int SEEN = 11;
     private static final int SETTINGS = 12;
+    private static final int FEATURES = 13;
+    private static final int SESSIONS = 14;
 
     private RecordCodec() {}
 
@@ -120,7 +124,26 @@ public final class RecordCodec {
             body.appendString(pinned.hostId(), Limits.MAX_NAME_BYTES);
             body.appendLong(pinned.storeIncarnation());
             return PINNED_BY;
-        } else if (value instanceof GroupRecord group) {
+        } else if (value instanceof AddressRecord own) {
+            body.appendString(own.address(), Limits.MAX_NAME_BYTES);
+            return ADDRESS;
+        } else if (value instanceof OpeningRecord opening) {
+            body.append(opening.point());
+            return OPENING;
+        } else if (value instanceof SeenRecord seen) {
+            body.appendString(seen.hostId(), Limits.MAX_NAME_BYTES);
+            body.append(seen.point());
+            return SEEN;
+        } else if (value instanceof StoredRecord.FeaturesRecord peer) {
+            body.appendString(peer.hostId(), Limits.MAX_NAME_BYTES);
+            body.appendLong(peer.features());
+            return FEATURES;
+        }
+        return putReplicaRecord(body, value);
+    }
+
+    private static int putReplicaRecord(FrameBuffer body, StoredRecord value) {
+        if (value instanceof GroupRecord group) {
             body.appendLong(group.groupId());
             body.appendLong(group.replicaId());
             body.appendLong(group.groupUid());
@@ -129,9 +152,6 @@ public final class RecordCodec {
             int at = body.reserve(founding.length);
             body.own().putBytes(at, founding);
             return GROUP;
-        } else if (value instanceof AddressRecord own) {
-            body.appendString(own.address(), Limits.MAX_NAME_BYTES);
-            return ADDRESS;
         } else if (value instanceof QuarantineRecord quarantine) {
             body.appendLong(quarantine.groupId());
             body.appendLong(quarantine.replicaId());
@@ -156,13 +176,12 @@ public final class RecordCodec {
             body.appendLong(snapshot.checksum());
             body.appendByte(snapshot.installing() ? 1 : 0);
             return SNAPSHOT;
-        } else if (value instanceof OpeningRecord opening) {
-            body.append(opening.point());
-            return OPENING;
-        } else if (value instanceof SeenRecord seen) {
-            body.appendString(seen.hostId(), Limits.MAX_NAME_BYTES);
-            body.append(seen.point());
-            return SEEN;
+        } else if (value instanceof StoredRecord.SessionsRecord sessions) {
+            body.appendLong(sessions.index());
+            body.appendLong(sessions.commandIndex());
+            int at = body.reserve(sessions.table().length);
+            body.own().putBytes(at, sessions.table());
+            return SESSIONS;
         } else if (value instanceof StoredRecord.SettingsRecord settings) {
             putSettings(body, settings.config());
             return SETTINGS;
@@ -307,6 +326,13 @@ public final class RecordCodec {
                 body.requireEnd();
                 yield removed;
             }
+            case FEATURES -> {
+                StoredRecord peer = new StoredRecord.FeaturesRecord(name(body), body.readLong());
+                body.requireEnd();
+                yield peer;
+            }
+            case SESSIONS ->
+                new StoredRecord.SessionsRecord(body.readLong(), body.readLong(), body.readBytes(body.remaining()));
             case SETTINGS -> readSettings(body);
             case MEMBERSHIPS -> readMemberships(body, buffer);
             case SNAPSHOT -> readSnapshot(body);

@@ -12,11 +12,13 @@ import io.flotilla.codec.HostResponse.ProposeOk;
 import io.flotilla.codec.HostResponse.SnapshotPartOk;
 import io.flotilla.codec.HostResponse.TransferOk;
 import io.flotilla.config.Limits;
+import io.flotilla.model.EntryKind;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.spi.BadFrameException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -30,11 +32,14 @@ import org.agrona.DirectBuffer;
  * REQUEST   every record: i64 requestId, i64 groupId, i64 groupUid, i32 timeoutMs; then
  *   1 Propose      payload to the end of the record
  *   2 Transfer     i64 target
- *   3 Reconfigure  u8 count, then for each: name hostId, u8 role (1 voter, 2 learner), string address
+ *   3 Reconfigure  u8 count, then for each: name hostId, u8 role (1 voter, 2 learner, 3 witness), string address
  *   4 SnapshotPart i64 source, i64 index, i64 checksum, i64 offset
  *   5 SnapshotWanted i64 index
  *   6 SnapshotHeld i64 source, name hostId, i64 index, i64 term, i64 length, i64 checksum
  *   7 Reconfigure  i64 expectedIndex, then as kind 3
+ *   8 Propose      u8 kind (3 session entry, 127 group call), payload to the end of the record
+ *   9 WitnessInvite i64 from, i64 to, i64 store
+ *  10 WitnessSnapshot i64 index, i64 term, i64 checksum, file to the end of the record
  * RESPONSE  every record: i64 requestId; then
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text
@@ -53,6 +58,10 @@ public final class RequestCodec {
     private static final int SNAPSHOT_WANTED = 5;
     private static final int SNAPSHOT_HELD = 6;
     private static final int RECONFIGURE_IF = 7;
+    private static final int PROPOSE_KIND = 8;
+    private static final int WITNESS_INVITE = 9;
+    private static final int WITNESS_SNAPSHOT = 10;
+    private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
     private static final int PROPOSE_OK = 1;
     private static final int FAILED = 2;
     private static final int TRANSFER_OK = 3;
@@ -80,7 +89,7 @@ public final class RequestCodec {
         records.wrapFrame(buffer, offset, length);
         int skipped = 0;
         while (records.next()) {
-            if (records.kind() < PROPOSE || records.kind() > RECONFIGURE_IF) {
+            if (records.kind() < PROPOSE || records.kind() > WITNESS_SNAPSHOT) {
                 skipped++;
                 continue;
             }
@@ -119,6 +128,16 @@ public final class RequestCodec {
         if (kind == PROPOSE) {
             return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()));
         }
+        if (kind == PROPOSE_KIND) {
+            byte payloadKind = (byte) body.readByte();
+            if (payloadKind != EntryKind.SESSION && payloadKind != GroupCall.KIND) {
+                throw new BadFrameException("a proposal cannot have kind " + payloadKind);
+            }
+            return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()), payloadKind);
+        }
+        if (kind == WITNESS_INVITE || kind == WITNESS_SNAPSHOT) {
+            return readForWitness(kind, requestId, groupId, groupUid, body);
+        }
         if (kind == RECONFIGURE || kind == RECONFIGURE_IF) {
             long expectedIndex = kind == RECONFIGURE_IF ? body.readLong() : MembershipEdit.ANY_INDEX;
             return new Reconfigure(requestId, groupId, groupUid, timeoutMs, readTarget(body), expectedIndex);
@@ -146,6 +165,22 @@ public final class RequestCodec {
                 : new SnapshotWanted(requestId, groupId, groupUid, timeoutMs, value);
     }
 
+    private static HostRequest readForWitness(int kind, long requestId, long groupId, long groupUid, PayloadReader body)
+            throws BadFrameException {
+        long first = body.readLong();
+        long second = body.readLong();
+        long third = body.readLong();
+        if (first < 1 || second < 1) {
+            throw new BadFrameException("replica ids, indexes and terms start at 1, found " + first + " and " + second);
+        }
+        if (kind == WITNESS_SNAPSHOT) {
+            return new HostRequest.WitnessSnapshot(
+                    requestId, groupId, groupUid, 0, first, second, third, body.readBytes(body.remaining()));
+        }
+        body.requireEnd();
+        return new HostRequest.WitnessInvite(requestId, groupId, groupUid, 0, first, second, third);
+    }
+
     private static SnapshotHeld readHeld(long requestId, long groupId, long groupUid, int timeoutMs, PayloadReader body)
             throws BadFrameException {
         SnapshotHeld held = new SnapshotHeld(
@@ -166,17 +201,26 @@ public final class RequestCodec {
         return held;
     }
 
-    private static SortedMap<String, MemberSpec> readTarget(PayloadReader body) throws BadFrameException {
+    static void putTarget(FrameBuffer frame, SortedMap<String, MemberSpec> target) {
+        frame.appendByte(target.size());
+        target.forEach((host, spec) -> {
+            frame.appendString(host, Limits.MAX_NAME_BYTES);
+            frame.appendByte(ROLES.indexOf(spec.role()) + 1);
+            frame.appendString(spec.address(), Limits.MAX_NAME_BYTES);
+        });
+    }
+
+    static SortedMap<String, MemberSpec> readTarget(PayloadReader body) throws BadFrameException {
         SortedMap<String, MemberSpec> target = new TreeMap<>();
         int count = body.readByte();
         for (int i = 0; i < count; i++) {
             String host = body.readName(Limits.MAX_NAME_BYTES);
             int role = body.readByte();
-            if (role < 1 || role > 2) {
-                throw new BadFrameException("a member's role must be voter (1) or learner (2), found " + role);
+            if (role < 1 || role > ROLES.size()) {
+                throw new BadFrameException("a role must be voter (1), learner (2) or witness (3), found " + role);
             }
             String address = body.readString(Limits.MAX_NAME_BYTES);
-            target.put(host, new MemberSpec(role == 1 ? MemberRole.VOTER : MemberRole.LEARNER, address));
+            target.put(host, new MemberSpec(ROLES.get(role - 1), address));
         }
         body.requireEnd();
         return target;
@@ -229,8 +273,12 @@ public final class RequestCodec {
                     + 5 * Long.BYTES
                     + Short.BYTES
                     + held.hostId().getBytes(StandardCharsets.UTF_8).length;
+        } else if (request instanceof Propose propose) {
+            return REQUEST_LENGTH + (propose.kind() == EntryKind.COMMAND ? 0 : Byte.BYTES) + propose.payload().length;
+        } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
+            return REQUEST_LENGTH + 3 * Long.BYTES + snapshot.file().length;
         }
-        return REQUEST_LENGTH + (request instanceof Propose propose ? propose.payload().length : Long.BYTES);
+        return REQUEST_LENGTH + (request instanceof HostRequest.WitnessInvite ? 3 : 1) * Long.BYTES;
     }
 
     static int length(HostResponse response) {
@@ -252,6 +300,9 @@ public final class RequestCodec {
         frame.appendLong(request.groupUid());
         frame.appendInt(request.timeoutMs());
         if (request instanceof Propose propose) {
+            if (propose.kind() != EntryKind.COMMAND) {
+                frame.appendByte(propose.kind());
+            }
             frame.append(propose.payload(), 0, propose.payload().length);
         } else if (request instanceof Transfer transfer) {
             frame.appendLong(transfer.target());
@@ -273,12 +324,16 @@ public final class RequestCodec {
             if (reconfigure.isConditional()) {
                 frame.appendLong(reconfigure.expectedIndex());
             }
-            frame.appendByte(reconfigure.target().size());
-            reconfigure.target().forEach((host, spec) -> {
-                frame.appendString(host, Limits.MAX_NAME_BYTES);
-                frame.appendByte(spec.role() == MemberRole.VOTER ? 1 : 2);
-                frame.appendString(spec.address(), Limits.MAX_NAME_BYTES);
-            });
+            putTarget(frame, reconfigure.target());
+        } else if (request instanceof HostRequest.WitnessInvite invite) {
+            frame.appendLong(invite.from());
+            frame.appendLong(invite.to());
+            frame.appendLong(invite.store());
+        } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
+            frame.appendLong(snapshot.index());
+            frame.appendLong(snapshot.term());
+            frame.appendLong(snapshot.checksum());
+            frame.append(snapshot.file(), 0, snapshot.file().length);
         }
     }
 
@@ -314,8 +369,12 @@ public final class RequestCodec {
     }
 
     private static int kind(HostRequest request) {
-        if (request instanceof Propose) {
-            return PROPOSE;
+        if (request instanceof Propose propose) {
+            return propose.kind() == EntryKind.COMMAND ? PROPOSE : PROPOSE_KIND;
+        } else if (request instanceof HostRequest.WitnessInvite) {
+            return WITNESS_INVITE;
+        } else if (request instanceof HostRequest.WitnessSnapshot) {
+            return WITNESS_SNAPSHOT;
         } else if (request instanceof Transfer) {
             return TRANSFER;
         }

@@ -49,6 +49,18 @@ public sealed interface StoredRecord {
     /** The settings with which a replica was last started, without initial members. Absent for the defaults. */
     record SettingsRecord(GroupConfig config) implements StoredRecord {}
 
+    /** The feature bits of another host's last handshake. They stay valid while that host is down. */
+    record FeaturesRecord(String hostId, long features) implements StoredRecord {}
+
+    /**
+     * A checkpoint of the session table of a replica with an on-disk state machine.
+     *
+     * @param index the last entry that the table includes
+     * @param commandIndex the last command at or below {@code index}; the state machine has synced it
+     */
+    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    record SessionsRecord(long index, long commandIndex, byte[] table) implements StoredRecord {}
+
     /**
      * The memberships of a group's log on this host, written with every write that changes them: opening reads no entries. A group without this record
      * has its founding membership.

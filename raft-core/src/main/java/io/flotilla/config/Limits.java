@@ -48,5 +48,11 @@ public final class Limits {
     /** The maximum request timeout. Longer timeouts are capped so that deadlines cannot overflow. */
     public static final Duration MAX_TIMEOUT = Duration.ofDays(1);
 
+    /** Open sessions per group; one more evicts the least recently used. Part of the log format, so not a setting. */
+    public static final int MAX_SESSIONS = 4096;
+
+    /** The span of sequence numbers that a session can have in flight or repeat. Part of the log format. */
+    public static final int SESSION_WINDOW = 1024;
+
     private Limits() {}
 }

@@ -2,6 +2,8 @@ package io.flotilla.config;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.HostListener;
+import io.flotilla.HostMetrics;
+import io.flotilla.ReplicaResolver;
 import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -175,6 +177,21 @@ public final class NodeHostConfig {
         return values.listener;
     }
 
+    /** Returns the resolver for new replicas, or null. */
+    public @Nullable ReplicaResolver resolver() {
+        return values.resolver;
+    }
+
+    /** Returns the settings of the leader balancer; null if it is off. */
+    public @Nullable LeaderBalancing leaderBalancing() {
+        return values.leaderBalancing;
+    }
+
+    /** Returns the receiver of measurements, or null. */
+    public @Nullable HostMetrics metrics() {
+        return values.metrics;
+    }
+
     /** The executor that completes callers' futures; null for the engine's apply threads. */
     public @Nullable Executor completionExecutor() {
         return values.completionExecutor;
@@ -199,6 +216,9 @@ public final class NodeHostConfig {
         private SnapshotLimits snapshotLimits = SnapshotLimits.DEFAULT;
         private @Nullable Executor completionExecutor;
         private @Nullable HostListener listener;
+        private @Nullable ReplicaResolver resolver;
+        private @Nullable LeaderBalancing leaderBalancing;
+        private @Nullable HostMetrics metrics;
 
         private Builder(
                 String deployment, String hostId, Path directory, LogDbFactory logDb, TransportFactory transport) {
@@ -284,6 +304,24 @@ public final class NodeHostConfig {
             return this;
         }
 
+        /** Lets the host accept new replicas without {@link GroupConfig#joining}, and delete their state. Off by default. */
+        public Builder resolver(@Nullable ReplicaResolver replicas) {
+            resolver = replicas;
+            return this;
+        }
+
+        /** Turns on the leader balancer. Off by default. */
+        public Builder leaderBalancing(@Nullable LeaderBalancing settings) {
+            leaderBalancing = settings;
+            return this;
+        }
+
+        /** Sends measurements to {@code receiver}. Off by default. */
+        public Builder metrics(@Nullable HostMetrics receiver) {
+            metrics = receiver;
+            return this;
+        }
+
         /**
          * Validates the settings and builds the configuration.
          *
@@ -317,6 +355,9 @@ public final class NodeHostConfig {
             copy.snapshotLimits = snapshotLimits;
             copy.completionExecutor = completionExecutor;
             copy.listener = listener;
+            copy.resolver = resolver;
+            copy.leaderBalancing = leaderBalancing;
+            copy.metrics = metrics;
             return copy;
         }
 

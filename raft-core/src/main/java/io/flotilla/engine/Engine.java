@@ -3,14 +3,18 @@ package io.flotilla.engine;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
@@ -31,6 +35,7 @@ import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.DistantProposal;
+import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.spi.AgentRunner;
@@ -54,6 +59,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,9 +67,6 @@ import org.slf4j.LoggerFactory;
 /** Creates and connects a host's step workers, log writer, log reader, apply workers and transport. Thread safe. */
 public final class Engine {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
-
-    /** A host that is to join says so only when its replicas start: it is refused until then, and nobody has to act. */
-    private static final long REFUSED_NS = 3_000_000_000L;
 
     /** Of all proposals under way whose groups have no replica here. */
     private static final long MAX_DISTANT_BYTES = 64 << 20;
@@ -93,18 +96,19 @@ public final class Engine {
     private final List<AgentRunner.Running> stepRuns = new ArrayList<>();
     private final List<AgentRunner.Running> storeRuns = new ArrayList<>();
     private final InboundDispatcher link;
-    /** Hosts that came with another store when they were last met. */
-    private final TreeMap<String, Refused> wiped = new TreeMap<>();
+    private final RefusedHosts refused = new RefusedHosts();
 
     private final Clock clock;
 
     private final AddressBook addresses;
-
-    /** A host that comes with another store than before: why, since when, and whether the log says so. */
-    private record Refused(String words, long sinceNs, boolean told) {}
+    private final DestroyedGroups destroyed;
+    private final Measurements metrics;
+    private final boolean hasResolver;
 
     /** This store has joined groups, or is about to. */
     private volatile boolean joins;
+
+    private volatile boolean draining;
 
     private volatile @Nullable String failure;
 
@@ -125,13 +129,16 @@ public final class Engine {
         this.store = store;
         this.transport = transport;
         this.clock = clock;
+        this.metrics = new Measurements(config.metrics(), clock);
+        this.destroyed = new DestroyedGroups(store.records());
+        this.hasResolver = config.resolver() != null;
         this.identity = HostIdentity.establish(store, config.directory(), config.deployment(), config.hostId(), random);
         identity.noteAddress(store, config.listenAddress());
         this.pins = HostIdentity.readPins(store.records(), identity);
         long processIncarnation = random.nextLong();
         this.stores =
                 new RollbackDetector(this, transport, identity, store.records(), processIncarnation, clock.nanoTime());
-        this.logWriter = new LogWriter(store, clock, this::reportAll, stores);
+        this.logWriter = new LogWriter(store, clock, this::reportAll, stores, metrics);
         this.logReader = new LogReader(store);
         EngineConfig engine = config.engine();
         this.memory = new MemoryBudget(engine.maxBytesInMemory());
@@ -162,7 +169,9 @@ public final class Engine {
                 pins,
                 stores::tell,
                 events,
-                addresses);
+                addresses,
+                destroyed,
+                metrics);
         for (int i = 0; i < engine.stepWorkers(); i++) {
             workers.add(new StepWorker(i, context));
         }
@@ -252,7 +261,62 @@ public final class Engine {
 
     /** True if this store may be let in though its host was met with another. */
     boolean joins() {
-        return joins;
+        return joins || (hasResolver && !stores.hasBootstrapped());
+    }
+
+    public Clock clock() {
+        return clock;
+    }
+
+    public Measurements metrics() {
+        return metrics;
+    }
+
+    public DestroyedGroups destroyed() {
+        return destroyed;
+    }
+
+    /** Runs user code that may block for long; false if the queue is full or the host is closing. */
+    public boolean runBlocking(Runnable work) {
+        return transfers.recover(work);
+    }
+
+    /** Starts to drain. Completes where user code runs, with the groups that are still led here. */
+    public CompletableFuture<List<Long>> drain(long timeoutNs) {
+        return drain(timeoutNs, true);
+    }
+
+    private CompletableFuture<List<Long>> drain(long timeoutNs, boolean forCaller) {
+        CompletableFuture<List<Long>> all = new CallerFuture<>();
+        all.complete(List.of());
+        draining = true;
+        for (StepWorker worker : workers) {
+            CompletableFuture<List<Long>> done = new CompletableFuture<>();
+            all = all.thenCombine(
+                    forCaller ? worker.forCaller(done) : done,
+                    (some, more) ->
+                            Stream.concat(some.stream(), more.stream()).sorted().toList());
+            worker.order(new Control.Drain(timeoutNs, done));
+        }
+        return all;
+    }
+
+    public void undrain() {
+        draining = false;
+        workers.forEach(worker -> worker.order(new Control.Undrain()));
+    }
+
+    public boolean isDraining() {
+        return draining;
+    }
+
+    /** Sends a message to every connected host. */
+    public void broadcast(HostMessage message) {
+        new TreeMap<>(transport.connections()).forEach((host, connection) -> {
+            if (connection.connected()) {
+                worker(0).report(new WorkerEvent.Tell(host, message));
+            }
+        });
     }
 
     public HostIdentity identity() {
@@ -282,7 +346,7 @@ public final class Engine {
         return taken;
     }
 
-    PeerIncarnations pins() {
+    public PeerIncarnations pins() {
         return pins;
     }
 
@@ -335,11 +399,8 @@ public final class Engine {
         return words;
     }
 
-    /** Hosts that are refused because their store is another than the one met before, in words. */
-    public List<String> wipedHosts() {
-        synchronized (wiped) {
-            return wiped.values().stream().map(Refused::words).toList();
-        }
+    public RefusedHosts refusedHosts() {
+        return refused;
     }
 
     /** What the workers have done since the host was opened, by name. */
@@ -378,11 +439,7 @@ public final class Engine {
 
     /** A host was met, with its own store: that is pinned, and the host is told so once the pin is durable. */
     void pin(String hostId, long incarnation) {
-        synchronized (wiped) {
-            if (wiped.remove(hostId) != null) {
-                LOG.info("host {} is accepted again, with store incarnation {}", hostId, Long.toHexString(incarnation));
-            }
-        }
+        refused.onAccepted(hostId, incarnation);
         if (!pins.begin(hostId, incarnation)) {
             return;
         }
@@ -405,22 +462,6 @@ public final class Engine {
         });
     }
 
-    void onWipedHost(String hostId, long pinned, long found) {
-        synchronized (wiped) {
-            String words = "host " + hostId + " is refused: its store incarnation is " + Long.toHexString(found)
-                    + ", expected " + Long.toHexString(pinned) + "; rebuild its replicas under new replica ids";
-            Refused before = wiped.get(hostId);
-            long nowNs = clock.nanoTime();
-            long sinceNs = before == null ? nowNs : before.sinceNs();
-            boolean told = before != null && before.told();
-            boolean lasts = nowNs - sinceNs > REFUSED_NS;
-            if (lasts && !told) {
-                LOG.error("{}", words);
-            }
-            wiped.put(hostId, new Refused(words, sinceNs, told || lasts));
-        }
-    }
-
     /** Where the other hosts are. */
     public AddressBook addresses() {
         return addresses;
@@ -437,15 +478,8 @@ public final class Engine {
     /** Writes a record of a group, in order with the group's other writes. Completes where user code runs. */
     public CompletableFuture<@Nullable Void> saveRecord(long groupId, WriteBatch.RecordWrite write) {
         StepWorker owner = worker(workerOf(groupId));
-        CompletableFuture<@Nullable Void> done = new CallerFuture<>();
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
-        var unused = durable.whenComplete((nothing, cause) -> {
-            if (cause != null) {
-                done.completeExceptionally(cause);
-            } else {
-                owner.settle(() -> done.complete(null));
-            }
-        });
+        CompletableFuture<@Nullable Void> done = owner.forCaller(durable);
         owner.order(new Control.Save(write, durable));
         return done;
     }
@@ -490,14 +524,7 @@ public final class Engine {
         if (!awaitUninterruptibly(starts, STOP_TIMEOUT_MS)) {
             LOG.error("a state machine is still opening; it will be closed when it returns");
         }
-        List<CompletableFuture<@Nullable Void>> drains = new ArrayList<>();
-        for (StepWorker worker : workers) {
-            CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-            drains.add(done);
-            worker.order(new Control.Drain(done));
-        }
-        if (!awaitUninterruptibly(
-                CompletableFuture.allOf(drains.toArray(CompletableFuture[]::new)), DRAIN_TIMEOUT_MS)) {
+        if (!awaitUninterruptibly(drain(Limits.MAX_TIMEOUT.toNanos(), false), DRAIN_TIMEOUT_MS)) {
             LOG.info("some leadership transfers did not finish before shutdown");
         }
         boolean ended = true;

@@ -2,6 +2,7 @@ package io.flotilla.engine;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.log.LogReader;
@@ -14,6 +15,7 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.ProposalLimit;
+import io.flotilla.request.Measurements;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.SnapshotStorage;
@@ -44,7 +46,9 @@ record EngineContext(
         PeerIncarnations pins,
         Consumer<Outbound> hostNews,
         GroupEvents events,
-        AddressBook addresses) {
+        AddressBook addresses,
+        DestroyedGroups destroyed,
+        Measurements metrics) {
     Peers peers() {
         return new Peers(pins, addresses, transport);
     }

@@ -8,16 +8,21 @@ import io.flotilla.codec.HostCodec;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.Lane;
 import io.flotilla.codec.MessageDecoder;
+import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.RequestCodec;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.routing.PendingForwards;
 import io.flotilla.engine.worker.InboundBatch;
 import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
 import io.flotilla.spi.TransportListener;
+import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +64,8 @@ final class InboundDispatcher implements TransportListener {
                 Handshake.MEMBERSHIP_CHANGES
                         | Handshake.GUIDES
                         | Handshake.EXPECTED_MEMBERSHIP
+                        | Handshake.CALLS
+                        | GroupFeatures.known()
                         | (engine.joins() ? Handshake.JOINS : 0),
                 hostId,
                 engine.addresses().own(),
@@ -85,7 +92,12 @@ final class InboundDispatcher implements TransportListener {
         Long pinned = engine.pins().known(hostId);
         boolean joins = (remote.features() & Handshake.JOINS) != 0;
         if (pinned != null && pinned != remote.storeIncarnation() && !joins) {
-            engine.onWipedHost(hostId, pinned, remote.storeIncarnation());
+            engine.refusedHosts()
+                    .onRefused(
+                            hostId,
+                            pinned,
+                            remote.storeIncarnation(),
+                            engine.clock().nanoTime());
             throw new HandshakeRefusedException(
                     Reason.STORE_INCARNATION,
                     "host " + hostId + " has store incarnation " + Long.toHexString(remote.storeIncarnation())
@@ -94,6 +106,10 @@ final class InboundDispatcher implements TransportListener {
                             + "replicas must rejoin under new replica ids");
         }
         engine.stores().judge(remote, expectedHostId != null);
+        if (engine.pins().featuresOf(hostId) != remote.features()) {
+            byte[] record = RecordCodec.encode(new StoredRecord.FeaturesRecord(hostId, remote.features()));
+            engine.saveRecord(new RecordWrite(RecordKeys.featuresKey(hostId), record), () -> {});
+        }
         engine.pins().met(hostId, remote.storeIncarnation(), remote.features());
         engine.pin(hostId, remote.storeIncarnation());
         engine.onMet(remote);
@@ -236,6 +252,16 @@ final class InboundDispatcher implements TransportListener {
             engine.worker(engine.workerOf(orphan.groupId())).report(new WorkerEvent.Orphaned(orphan, from));
         } else if (message instanceof HostMessage.GroupWanted wanted) {
             engine.worker(engine.workerOf(wanted.groupId())).report(new WorkerEvent.Wanted(wanted.groupId(), from));
+        } else if (message instanceof HostMessage.Destroyed destroyed) {
+            engine.worker(engine.workerOf(destroyed.groupId())).report(new WorkerEvent.Destroyed(destroyed));
+        } else if (message instanceof HostMessage.Draining state) {
+            engine.pins()
+                    .loads()
+                    .onDraining(from, state.draining(), engine.clock().nanoTime());
+        } else if (message instanceof HostMessage.LeaderCount count) {
+            engine.pins()
+                    .loads()
+                    .onLeaderCount(from, count.leaders(), engine.clock().nanoTime());
         } else if (message instanceof HostMessage.GroupAt at) {
             engine.worker(engine.workerOf(at.groupId())).report(new WorkerEvent.Located(at, from));
         }

@@ -119,6 +119,11 @@ final class RollbackDetector implements LogWriter.Companion {
         return splitBrain;
     }
 
+    /** Whether this host has started an initial member of any group. */
+    synchronized boolean hasBootstrapped() {
+        return !bootstrapped.isEmpty();
+    }
+
     /** Where this host's store is, on record. */
     StorePoint now() {
         return history.now();

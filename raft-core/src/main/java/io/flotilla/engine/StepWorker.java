@@ -1,11 +1,14 @@
 package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.lifecycle.BootstrapConflicts;
 import io.flotilla.engine.lifecycle.DeferredRequests;
+import io.flotilla.engine.lifecycle.Drainer;
 import io.flotilla.engine.lifecycle.Lifecycle;
 import io.flotilla.engine.lifecycle.RemovalProbe;
+import io.flotilla.engine.lifecycle.ReplicaDeletion;
 import io.flotilla.engine.log.Compaction;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.log.RecordWrites;
@@ -29,11 +32,12 @@ import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.engine.worker.WriteTask;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
-import io.flotilla.model.Message;
 import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
+import io.flotilla.request.DelayRequest;
 import io.flotilla.request.DistantProposal;
 import io.flotilla.request.EngineThreads;
+import io.flotilla.request.FeatureRequest;
 import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
@@ -44,6 +48,8 @@ import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.spi.EngineAgent;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop that runs the Raft protocol for a set of groups. Each iteration has four steps:
@@ -91,6 +97,9 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     private final RemovalProbe orphans;
     private final RecordWrites records;
     private final Compaction compaction;
+    private final ReplicaDeletion deletion;
+    private final Drainer drainer;
+    private final FrameDelivery frames;
 
     /** A worker with no replicas; {@code number} is its place among the host's. */
     StepWorker(int number, EngineContext context) {
@@ -111,13 +120,27 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 userCode,
                 forwards,
                 context.peers(),
+                context.metrics(),
                 uploads::accept,
                 this::place,
                 this::holdBack);
         this.saves =
                 new SnapshotSaves(context.saveThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
+        this.deletion = new ReplicaDeletion(writes, saves, outbound, userCode, context.destroyed(), context.events());
+        this.drainer = new Drainer(groups, timers, outbound, context.peers(), forwarding);
         this.services = new WorkerServices(
-                inbox, context, timers, groups, writes, outbound, forwarding, userCode, saves, uploads, this::holdBack);
+                inbox,
+                context,
+                timers,
+                groups,
+                writes,
+                outbound,
+                forwarding,
+                userCode,
+                saves,
+                deletion,
+                uploads,
+                this::holdBack);
         Lifecycle.Host host = new Lifecycle.Host(
                 context.config(), context.random(), context.pins(), context.transfers(), context.events());
         this.lifecycle = new Lifecycle(host, timers, groups, writes, services, saves, counters, this::place);
@@ -125,6 +148,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 new SnapshotFetcher(context.transfers(), inbox, timers, groups, forwarding, lifecycle.installs());
         this.elsewhere = new RemoteGroupRouter(
                 context.peers(),
+                context.destroyed(),
                 context.distantProposals(),
                 groups,
                 timers,
@@ -135,6 +159,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         this.early = new DeferredRequests(lifecycle, groups, userCode, timers, elsewhere::adopt);
         this.others = new BootstrapConflicts(groups, lifecycle, timers, outbound);
         this.orphans = new RemovalProbe(context.transport(), groups, outbound, timers.nowNs());
+        this.frames = new FrameDelivery(groups, forwarding, lifecycle, downloads, deletion, others);
         this.records = new RecordWrites(writes, services);
         this.compaction = new Compaction(groups, timers, context.pins());
     }
@@ -217,7 +242,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             if (batch == null) {
                 break;
             }
-            onFrame(batch);
+            frames.deliver(batch);
             count++;
         }
         return count;
@@ -266,7 +291,11 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     public long nextDeadlineNs() {
         return timers.nextDeadlineNs(
                 groups,
-                forwarding.count() > 0 || !early.isEmpty() || !elsewhere.isEmpty() || uploads.anyWaiting(),
+                forwarding.count() > 0
+                        || !early.isEmpty()
+                        || !elsewhere.isEmpty()
+                        || uploads.anyWaiting()
+                        || drainer.hasWaiters(),
                 counters.load().isLoaded());
     }
 
@@ -283,6 +312,10 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             elsewhere.propose(distant.proposal());
             return;
         }
+        if (request instanceof DelayRequest delay) {
+            early.delay(delay);
+            return;
+        }
         Replica replica = groups.find(request.groupId());
         if (replica == null || replica.failure() != null || replica.isRecovering()) {
             early.add(request, replica);
@@ -296,7 +329,9 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             groups.guarded(replica, (r, now) -> r.transfer(transfer, now));
         } else if (request instanceof ReadyRequest ready) {
             replica.awaitReady(ready);
-        } else if (request instanceof ReconfigureRequest || request instanceof MembershipRequest) {
+        } else if (request instanceof ReconfigureRequest
+                || request instanceof MembershipRequest
+                || request instanceof FeatureRequest) {
             replica.membershipCall(request);
         } else if (request instanceof SnapshotRequest snapshot) {
             replica.snapshot(snapshot);
@@ -308,38 +343,6 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     /** A request that is about to fail waits for a leader instead, if that is what it lacks. */
     private boolean holdBack(Request request, FlotillaException cause) {
         return early.holdBack(request, cause) || elsewhere.holdBack(request, cause);
-    }
-
-    private void onFrame(InboundBatch batch) {
-        for (int i = 0; i < batch.messages.size(); i++) {
-            deliver(batch.messages.get(i), batch);
-        }
-        for (int i = 0; i < batch.requests.size(); i++) {
-            forwarding.accept(batch.requests.get(i), batch.fromHost);
-        }
-        for (int i = 0; i < batch.responses.size(); i++) {
-            forwarding.onResponse(batch.responses.get(i), batch.fromHost);
-        }
-    }
-
-    private void deliver(Message message, InboundBatch batch) {
-        Replica replica = groups.find(message.groupId(), message.groupUid());
-        if (replica == null) {
-            lifecycle.onStranger(message, batch.fromHost, batch.fromStore);
-            others.onStranger(message, batch.fromHost);
-            return;
-        }
-        if (replica.failure() != null) {
-            return;
-        }
-        if (replica.isFrom(message, batch.fromHost, batch.fromStore, batch.isFirstStore)) {
-            groups.guarded(replica, (r, now) -> r.onMessage(message, now));
-        } else if (replica.isForFormer(message, batch.fromHost)) {
-            groups.guarded(replica, (r, now) -> r.onMessageForFormer(message, now));
-        } else {
-            return;
-        }
-        groups.touch(replica);
     }
 
     private void onReport(WorkerEvent report) {
@@ -362,6 +365,18 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             saves.onRoom();
         } else if (report instanceof WorkerEvent.Range range) {
             groups.onRange(range);
+        } else {
+            onHostEvent(report);
+        }
+    }
+
+    private void onHostEvent(WorkerEvent report) {
+        if (report instanceof WorkerEvent.Destroyed event) {
+            Replica replica = groups.find(event.group().groupId(), event.group().groupUid());
+            if (replica != null) {
+                replica.destroy();
+            }
+            elsewhere.onDestroyed(event.group().groupId());
         } else if (report instanceof WorkerEvent.Unreachable lost) {
             groups.leaders().onUnreachable(lost.hostId());
             forwarding.onLost(lost.hostId());
@@ -369,7 +384,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         } else if (report instanceof WorkerEvent.AnswersLost lost) {
             forwarding.onLost(lost.hostId());
         } else if (report instanceof WorkerEvent.Connected connected) {
-            groups.leaders().recordStores(context.pins().stores());
+            groups.leaders().recordStores(context.pins());
             Long pin = context.pins().durablePin(connected.hostId());
             if (pin != null && number == 0) {
                 outbound.send(connected.hostId(), new HostMessage.Pinned(pin));
@@ -377,8 +392,10 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         } else if (report instanceof WorkerEvent.Other other) {
             others.onOther(other.group(), other.fromHost());
         } else if (report instanceof WorkerEvent.Orphaned orphaned) {
+            deletion.answerIfDestroyed(orphaned.orphan().groupId(), orphaned.fromHost());
             orphans.onOrphan(orphaned.orphan(), orphaned.fromHost());
         } else if (report instanceof WorkerEvent.Wanted wanted) {
+            deletion.answerIfDestroyed(wanted.groupId(), wanted.fromHost());
             elsewhere.onGroupWanted(wanted.groupId(), wanted.fromHost());
         } else if (report instanceof WorkerEvent.Located located) {
             elsewhere.onGroupAt(located.at(), located.fromHost());
@@ -393,6 +410,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         } else if (report instanceof WorkerEvent.Fenced fenced) {
             takeOutAll(fenced.reason());
             records.onFenced(fenced.reason());
+            deletion.fail(new FlotillaException.Unavailable(Outcome.UNKNOWN, fenced.reason(), null));
         }
     }
 
@@ -441,7 +459,13 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         } else if (order instanceof Control.Save save) {
             records.save(save);
         } else if (order instanceof Control.Drain drain) {
-            groups.leaders().drain(drain, timers.protocolNowNs());
+            drainer.begin(drain);
+        } else if (order instanceof Control.Undrain) {
+            drainer.cancel();
+        } else if (order instanceof Control.Declined declined) {
+            lifecycle.onDeclined(declined.groupId());
+        } else if (order instanceof Control.Delete delete) {
+            deletion.delete(delete);
         }
     }
 
@@ -455,6 +479,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         forwarding.checkDeadlines();
         elsewhere.checkDeadlines(timers.nowNs());
         uploads.sendDue();
+        drainer.poll();
     }
 
     @Override
@@ -469,6 +494,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         orphans.lookAround(timers.nowNs());
         saves.onRoom();
         uploads.lookAround();
+        drainer.repeat();
         downloads.lookAround();
         lifecycle.installs().lookAround(timers.nowNs());
         Gauges load = counters.load();
@@ -527,12 +553,13 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         elsewhere.end(cause);
         lifecycle.end(cause);
         records.end(cause);
-        groups.leaders().endDrains();
+        drainer.end();
+        deletion.fail(cause);
         userCode.abandon(cause);
     }
 
-    /** Completes callers, where user code runs. By the worker. */
-    void settle(Runnable completing) {
-        services.settle(completing);
+    /** Returns a future that follows {@code done}, which this worker will complete, where user code runs. */
+    <T extends @Nullable Object> CompletableFuture<T> forCaller(CompletableFuture<T> done) {
+        return userCode.relay(done);
     }
 }

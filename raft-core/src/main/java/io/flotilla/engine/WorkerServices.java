@@ -1,11 +1,13 @@
 package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProposalResult;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.lifecycle.ReplicaDeletion;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.routing.RequestForwarder;
 import io.flotilla.engine.runtime.CallbackExecutor;
@@ -31,6 +33,7 @@ import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.replica.SaveTask;
+import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
@@ -38,6 +41,7 @@ import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,6 +63,7 @@ final class WorkerServices implements ReplicaServices {
     private final RequestForwarder forwarding;
     private final CallbackExecutor userCode;
     private final SnapshotSaves saves;
+    private final ReplicaDeletion deletion;
     private final SnapshotSender uploads;
     private final BiPredicate<Request, FlotillaException> holdBack;
     private final boolean applyWithStep;
@@ -77,6 +82,7 @@ final class WorkerServices implements ReplicaServices {
             RequestForwarder forwarding,
             CallbackExecutor userCode,
             SnapshotSaves saves,
+            ReplicaDeletion deletion,
             SnapshotSender uploads,
             BiPredicate<Request, FlotillaException> holdBack) {
         this.inbox = inbox;
@@ -88,6 +94,7 @@ final class WorkerServices implements ReplicaServices {
         this.forwarding = forwarding;
         this.userCode = userCode;
         this.saves = saves;
+        this.deletion = deletion;
         this.uploads = uploads;
         this.holdBack = holdBack;
         this.applyWithStep = context.config().applyWithStep();
@@ -170,8 +177,8 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public KnownStores stores() {
-        return context.peers().stores();
+    public KnownStores stores(Membership membership) {
+        return context.peers().stores(membership);
     }
 
     @Override
@@ -202,21 +209,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public void onRemoved(Replica replica) {
-        ReplicaKey key = replica.key();
-        byte[] note =
-                RecordCodec.encode(new StoredRecord.RemovedRecord(key.groupId(), key.replicaId(), replica.groupUid()));
-        // What was written before must not come after the end of the log.
-        writes.afterAll(() -> {
-            writes.add(new WriteBatch.RecordWrite(RecordKeys.removedKey(key.groupId()), note));
-            RecordKeys.replicaKeys(key.groupId())
-                    .forEach(record -> writes.add(new WriteBatch.RecordWrite(record, null)));
-            SnapshotRecord snapshot = replica.handle().snapshot();
-            if (snapshot != null) {
-                writes.whenDurable(() -> saves.delete(snapshot.name()));
-            }
-            writes.remove(key);
-            writes.whenDurable(() -> settle(() -> context.events().onRemoved(key)));
-        });
+        deletion.onRemoved(replica);
     }
 
     @Override
@@ -262,5 +255,47 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void onLeadership(Replica replica) {
         groups.leaders().onLeadership(replica);
+    }
+
+    @Override
+    public void recordSessions(ReplicaHandle handle, StoredRecord.SessionsRecord checkpoint) {
+        handle.publishSessions(checkpoint);
+        writes.add(new WriteBatch.RecordWrite(
+                RecordKeys.sessionsKey(handle.config().groupId()), RecordCodec.encode(checkpoint)));
+    }
+
+    @Override
+    public long featuresOf(String hostId) {
+        return context.pins().featuresOf(hostId);
+    }
+
+    @Override
+    public boolean isDraining(String hostId) {
+        return context.pins().loads().isDraining(hostId, timers.nowNs());
+    }
+
+    @Override
+    public void serve(Proposal call) {
+        CompletableFuture<ProposalResult> result = context.events().onCall(call, call.deadlineNs() - timers.nowNs());
+        // The call may have failed already, and the caller's code must not run on this thread.
+        userCode.run(() -> {
+            var unused = result.whenComplete((answer, cause) -> {
+                if (cause == null) {
+                    call.answer(answer);
+                } else {
+                    call.completeExceptionally(cause);
+                }
+            });
+        });
+    }
+
+    @Override
+    public long clockNs() {
+        return context.clock().nanoTime();
+    }
+
+    @Override
+    public Measurements metrics() {
+        return context.metrics();
     }
 }

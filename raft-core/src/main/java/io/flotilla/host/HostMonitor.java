@@ -1,12 +1,16 @@
 package io.flotilla.host;
 
 import io.flotilla.HostListener;
+import io.flotilla.SnapshotInfo;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.Engine;
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.Transport;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -40,6 +44,10 @@ public final class HostMonitor implements EngineAgent {
     /** How each replica stood at the last look, by group. */
     private final Long2ObjectHashMap<ReplicaStatus> standings = new Long2ObjectHashMap<>();
 
+    /** The indexes that were last reported for a replica. */
+    private record Reported(long membership, long snapshot, long first) {}
+
+    private final Long2ObjectHashMap<Reported> reported = new Long2ObjectHashMap<>();
     private final Set<String> connected = new TreeSet<>();
     /** Hosts without a connection: since when by {@link Clock#nanoTime}, or {@link #TOLD}. */
     private final TreeMap<String, Long> apart = new TreeMap<>();
@@ -87,7 +95,15 @@ public final class HostMonitor implements EngineAgent {
 
     @SuppressWarnings("ReferenceEquality") // another object is another state, and this looks at thousands
     private void look() {
-        standings.keySet().removeIf(group -> replicas.get(group) == null);
+        for (long group : standings.keySet().stream()
+                .filter(each -> replicas.get(each) == null)
+                .toList()) {
+            standings.remove(group);
+            reported.remove(group);
+            if (engine.destroyed().contains(group)) {
+                tell(each -> each.onGroupDestroyed(group));
+            }
+        }
         boolean full = engine.isStoreFull();
         if (full != isFull) {
             isFull = full;
@@ -97,8 +113,11 @@ public final class HostMonitor implements EngineAgent {
         for (ReplicaHandle handle : replicas.all()) {
             ReplicaStatus now = handle.status();
             @Nullable ReplicaStatus before = standings.put(handle.config().groupId(), now);
-            if (now != before) {
+            if (now != before && !handle.isDestroyed()) {
                 compare(handle, before, now);
+            }
+            if (listener != null) {
+                compareLog(handle);
             }
         }
     }
@@ -134,6 +153,27 @@ public final class HostMonitor implements EngineAgent {
         }
         if (now.hasFailed() && (before == null || !before.hasFailed())) {
             tell(each -> each.onReplicaFailed(group, replica, now.words()));
+        }
+    }
+
+    private void compareLog(ReplicaHandle handle) {
+        long group = handle.config().groupId();
+        MembershipEntry membership = handle.committedMembership();
+        SnapshotRecord snapshot = handle.snapshot();
+        if (membership == null) {
+            return;
+        }
+        Reported now = new Reported(membership.index(), snapshot == null ? 0 : snapshot.index(), handle.firstIndex());
+        Reported before = Objects.requireNonNullElse(reported.put(group, now), new Reported(0, 0, 1));
+        if (now.membership > before.membership) {
+            tell(each -> each.onMembershipChanged(group, membership));
+        }
+        if (snapshot != null && now.snapshot != before.snapshot) {
+            tell(each ->
+                    each.onSnapshot(new SnapshotInfo(group, snapshot.index(), snapshot.term(), snapshot.length())));
+        }
+        if (now.first > before.first) {
+            tell(each -> each.onLogCompacted(group, now.first));
         }
     }
 

@@ -70,7 +70,7 @@ public final class HostStatus {
             lines.add("a log store commit has been running for " + commitMs + " ms: the disk is slow or stalled");
         }
         lines.addAll(lifecycle.joining());
-        lines.addAll(engine.wipedHosts());
+        lines.addAll(engine.refusedHosts().messages());
         lines.addAll(engine.stuck());
         new TreeMap<>(transport.connections()).forEach((host, connection) -> {
             if (!connection.connected()) {

@@ -3,10 +3,12 @@ package io.flotilla.host;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.SessionTable;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
@@ -107,7 +109,11 @@ public final class MachineOpener {
                 throw unavailable(which + "does not match the stored file: " + header, null);
             }
             recover(key, machine, reader, stop);
-            return new ReplicaMachine(machine, header.index(), header.commandIndex());
+            ReplicaMachine recovered = new ReplicaMachine(machine, header.index(), header.commandIndex());
+            if (header.membership().membership().features().supports(GroupFeatures.SESSIONS)) {
+                recovered.restoreSessions(new SessionTable(header.sessions()), header.index());
+            }
+            return recovered;
         } catch (IOException e) {
             throw unavailable(which + "cannot be read: " + e + "; restore it from a backup", e);
         }

@@ -23,6 +23,7 @@ import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.StoredReplica;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,6 +54,8 @@ public final class ReplicaCatalog {
         boolean failed;
         /** Its on-disk state machine failed to sync in this process. */
         boolean syncFailed;
+        /** The latest checkpoint of the session table of an on-disk state machine. */
+        StoredRecord.@Nullable SessionsRecord sessions;
 
         Entry(GroupRecord group) {
             this.group = group;
@@ -62,9 +65,16 @@ public final class ReplicaCatalog {
         ReplicaKey key() {
             return new ReplicaKey(group.groupId(), group.replicaId());
         }
+
+        boolean isWitness() {
+            return group.founding().isWitness(group.replicaId());
+        }
     }
 
     private final LogDb store;
+    /** The replicas whose cleanup was pending when the host was opened. */
+    private final List<ReplicaKey> uncleaned = new ArrayList<>();
+
     private final Map<Long, Entry> entries = new TreeMap<>();
     /** By group: the highest replica id that was removed from this host. */
     private final Map<Long, Long> removed = new TreeMap<>();
@@ -86,6 +96,9 @@ public final class ReplicaCatalog {
             } else if (RecordKeys.isRemovedKey(key)) {
                 RemovedRecord tombstone = HostIdentity.decode(key, bytes, RemovedRecord.class);
                 removed.put(tombstone.groupId(), tombstone.replicaId());
+            } else if (RecordKeys.isCleanupKey(key)) {
+                RemovedRecord deleted = HostIdentity.decode(key, bytes, RemovedRecord.class);
+                uncleaned.add(new ReplicaKey(deleted.groupId(), deleted.replicaId()));
             } else if (RecordKeys.isReplicaKey(key)) {
                 HostIdentity.decode(key, bytes, StoredRecord.class); // reports corruption even if the replica is gone
             }
@@ -102,6 +115,7 @@ public final class ReplicaCatalog {
     private static void load(Entry entry, Map<String, byte[]> records) {
         long groupId = entry.group.groupId();
         entry.snapshot = read(records, RecordKeys.snapshotKey(groupId), SnapshotRecord.class);
+        entry.sessions = read(records, RecordKeys.sessionsKey(groupId), StoredRecord.SessionsRecord.class);
         QuarantineRecord quarantine = read(records, RecordKeys.quarantineKey(groupId), QuarantineRecord.class);
         entry.quarantine = quarantine == null ? null : quarantine.reason();
         SettingsRecord settings = read(records, RecordKeys.settingsKey(groupId), SettingsRecord.class);
@@ -244,9 +258,23 @@ public final class ReplicaCatalog {
             if (handle.snapshot() != null) {
                 entry.snapshot = handle.snapshot();
             }
+            if (handle.sessions() != null) {
+                entry.sessions = handle.sessions();
+            }
             entry.restart = restart;
             entry.failed = restart == null;
             entry.syncFailed = restart == null && handle.machine().hasFailedSync();
         }
+    }
+
+    /** The deleted replicas whose cleanup was pending at the opening, unless their group has a new replica here. */
+    synchronized List<ReplicaKey> uncleaned() {
+        return uncleaned.stream()
+                .filter(key -> !entries.containsKey(key.groupId()))
+                .toList();
+    }
+
+    LogDb store() {
+        return store;
     }
 }

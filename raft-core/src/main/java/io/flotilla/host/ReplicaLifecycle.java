@@ -2,6 +2,8 @@ package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ReplicaResolver;
+import io.flotilla.codec.StoredRecord.RemovedRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
@@ -13,8 +15,10 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.CallerFuture;
+import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,6 +72,8 @@ public final class ReplicaLifecycle implements GroupEvents {
     private final Engine engine;
     private final ReplicaCatalog catalog;
     private final ReplicaStarter starter;
+    private final @Nullable ReplicaResolver resolver;
+    private final StateCleanup cleanup;
     private final ReplicaRegistry replicas;
     private final Object lock = new Object();
     private final Map<Long, Slot> slots = new TreeMap<>();
@@ -79,10 +85,18 @@ public final class ReplicaLifecycle implements GroupEvents {
         this.catalog = catalog;
         this.starter = new ReplicaStarter(config, engine, catalog);
         this.replicas = replicas;
+        this.resolver = config.resolver();
+        this.cleanup = new StateCleanup(resolver, engine);
+        catalog.uncleaned().forEach(cleanup::run);
     }
 
     /** Starts a replica, or waits for an invitation to join. Blocks while the state machine opens. */
     public void start(GroupConfig group, StateMachineFactory factory) {
+        start(group, factory, null);
+    }
+
+    /** As {@link #start(GroupConfig, StateMachineFactory)}; a new group starts from {@code imported} unless that is null. */
+    void start(GroupConfig group, StateMachineFactory factory, @Nullable Path imported) {
         long groupId = group.groupId();
         requireOpen();
         starter.validate(group);
@@ -107,7 +121,7 @@ public final class ReplicaLifecycle implements GroupEvents {
             slot.opened = opened;
         }
         try {
-            activate(slot, starter.prepare(group, factory, () -> isCancelled(slot)));
+            activate(slot, starter.prepare(group, factory, imported, () -> isCancelled(slot)));
         } catch (RuntimeException | Error e) {
             synchronized (lock) {
                 if (slot.stopped == null) {
@@ -193,7 +207,9 @@ public final class ReplicaLifecycle implements GroupEvents {
     public GroupConfig recordedSettings(long groupId) {
         ReplicaCatalog.Entry entry = catalog.get(groupId);
         if (entry == null) {
-            throw ReplicaStarter.neverStarted(groupId);
+            throw engine.destroyed().contains(groupId)
+                    ? new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)
+                    : ReplicaStarter.neverStarted(groupId);
         }
         return entry.settings;
     }
@@ -201,17 +217,19 @@ public final class ReplicaLifecycle implements GroupEvents {
     @Override
     public void onInvited(Invitation invitation) {
         long groupId = invitation.groupId();
+        boolean current = invitation.replicaId() > catalog.removedReplica(groupId)
+                && invitation.replicaId() != invitation.leaderId()
+                && !engine.destroyed().contains(groupId);
+        if (current) {
+            resolve(groupId);
+        }
         CompletableFuture<@Nullable Void> opened = new CompletableFuture<>();
         Slot slot;
         GroupConfig group;
         synchronized (lock) {
             slot = slots.get(groupId);
-            if (slot == null || slot.joining == null || isCancelled(slot) || !slot.opened.isDone()) {
-                return;
-            }
-            if (invitation.replicaId() <= catalog.removedReplica(groupId)
-                    || invitation.replicaId() == invitation.leaderId()) {
-                engine.expect(groupId); // a stale or malformed invitation
+            if (!current || slot == null || slot.joining == null || isCancelled(slot) || !slot.opened.isDone()) {
+                engine.worker(engine.workerOf(groupId)).order(new Control.Declined(groupId));
                 return;
             }
             group = slot.joining;
@@ -219,7 +237,9 @@ public final class ReplicaLifecycle implements GroupEvents {
             slot.opened = opened;
         }
         try {
+            starter.validate(group);
             activate(slot, starter.prepareInvited(invitation, group, slot.factory, () -> isCancelled(slot)));
+            engine.onJoined();
             LOG.info(
                     "[{}:{}] is joining its group, invited by host {}",
                     groupId,
@@ -234,6 +254,38 @@ public final class ReplicaLifecycle implements GroupEvents {
             }
         } finally {
             opened.complete(null);
+        }
+    }
+
+    /** Asks the resolver about a group that has no replica here, and registers a join if it accepts. */
+    private void resolve(long groupId) {
+        if (resolver == null || !isVacant(groupId)) {
+            return;
+        }
+        try {
+            StateMachineFactory factory = resolver.factory(groupId);
+            if (factory == null) {
+                return;
+            }
+            Slot slot = new Slot(factory);
+            slot.joining = resolver.settings(GroupConfig.joining(groupId));
+            if (slot.joining.groupId() != groupId) {
+                throw new IllegalArgumentException("its settings are for group " + slot.joining.groupId());
+            }
+            synchronized (lock) {
+                if (isVacant(groupId)) {
+                    slots.put(groupId, slot);
+                    replicas.remove(groupId);
+                }
+            }
+        } catch (Throwable e) { // whatever user code throws
+            LOG.warn("the resolver failed for group {}, so its invitation is declined: {}", groupId, e.toString());
+        }
+    }
+
+    private boolean isVacant(long groupId) {
+        synchronized (lock) {
+            return !slots.containsKey(groupId) && catalog.get(groupId) == null;
         }
     }
 
@@ -278,8 +330,11 @@ public final class ReplicaLifecycle implements GroupEvents {
             ReplicaHandle handle = replicas.get(key.groupId());
             if (!closed && slot != null && handle != null && handle.key().equals(key)) {
                 // A delayed invitation for a cancelled addition must not use up the join.
-                slot.rejoins =
-                        slot.invited && slot.stopped == null && handle.info().lastIndex() == 0;
+                slot.rejoins = resolver == null
+                        && !handle.isDestroyed()
+                        && slot.invited
+                        && slot.stopped == null
+                        && handle.info().lastIndex() == 0;
                 var unused = release(key.groupId(), slot, handle);
             }
         }
@@ -333,10 +388,13 @@ public final class ReplicaLifecycle implements GroupEvents {
                 .thenCompose(restart -> handle == null
                         ? DONE
                         : MachineOpener.release(handle).thenRun(() -> catalog.onStopped(handle, restart)))
+                .thenCompose(nothing -> handle != null && isDeleted(handle, left) ? cleanup.start(handle.key()) : DONE)
                 .thenCompose(nothing -> {
                     synchronized (lock) {
                         slots.remove(groupId);
-                        if (slot.rejoins && handle != null && replicas.get(groupId) == handle) {
+                        if (engine.destroyed().contains(groupId)) {
+                            replicas.remove(groupId);
+                        } else if (slot.rejoins && handle != null && replicas.get(groupId) == handle) {
                             awaitInvitation(handle.config(), slot.factory);
                         }
                     }
@@ -350,6 +408,41 @@ public final class ReplicaLifecycle implements GroupEvents {
                 });
         engine.worker(engine.workerOf(groupId)).order(new Control.Stop(groupId, left));
         return stopped;
+    }
+
+    /** Whether the tombstone of a replica that has left its worker is durable. */
+    private boolean isDeleted(ReplicaHandle handle, CompletableFuture<?> left) {
+        return handle.isRemoved() && !left.isCompletedExceptionally() && engine.failure() == null;
+    }
+
+    /** Deletes a stopped replica. The group's slot stays occupied until that is done. */
+    CompletableFuture<@Nullable Void> delete(long groupId) {
+        requireOpen();
+        CompletableFuture<@Nullable Void> deleted = new CallerFuture<>();
+        ReplicaCatalog.Entry entry;
+        synchronized (lock) {
+            entry = catalog.get(groupId);
+            Slot before = slots.get(groupId);
+            if (entry == null || before != null) {
+                return CompletableFuture.failedFuture(
+                        before != null ? occupied(groupId, before) : new FlotillaException.UnknownGroup(groupId));
+            }
+            Slot slot = new Slot(WitnessMachine.FACTORY); // never opened
+            slot.stopped = deleted;
+            slots.put(groupId, slot);
+        }
+        CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
+        RemovedRecord tombstone = new RemovedRecord(groupId, entry.group.replicaId(), entry.group.groupUid());
+        engine.worker(engine.workerOf(groupId)).order(new Control.Delete(tombstone, entry.snapshot, durable));
+        return Futures.relay(
+                durable.thenRun(() -> catalog.onRemoved(entry.key()))
+                        .thenCompose(nothing -> cleanup.start(entry.key()))
+                        .thenRun(() -> {
+                            synchronized (lock) {
+                                slots.remove(groupId);
+                            }
+                        }),
+                deleted);
     }
 
     /** Whether the group has a replica here that was not removed, or this host waits to join it. */

@@ -17,6 +17,7 @@ import io.flotilla.engine.worker.Invitation;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HardState;
 import io.flotilla.model.HostIds;
 import io.flotilla.model.LogWrite;
@@ -30,10 +31,13 @@ import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.NoMachine;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,6 +82,9 @@ public final class ReplicaStarter {
                     "group " + group.groupId() + ": electionTimeoutMs (" + group.electionTimeoutMs()
                             + ") must be more than twice the host's heartbeatIntervalMs (" + heartbeatMs + ")");
         }
+        if (engine.destroyed().contains(group.groupId())) {
+            throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, group.groupId());
+        }
         String failure = engine.breakdown();
         if (failure != null) {
             throw takesNoPart(config.hostId(), failure);
@@ -89,10 +96,20 @@ public final class ReplicaStarter {
                 Outcome.NOT_APPLIED, "host " + hostId + " is disabled: " + failure, null);
     }
 
-    /** Prepares an initial member of a new group, or a recorded replica. */
-    Prepared prepare(GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+    /** Prepares a recorded replica, or an initial member of a new group that starts empty or from {@code imported}. */
+    Prepared prepare(GroupConfig group, StateMachineFactory factory, @Nullable Path imported, StopSignal stop) {
         ReplicaCatalog.Entry entry = catalog.get(group.groupId());
-        Prepared prepared = entry == null ? bootstrap(group, factory, stop) : restart(entry, group, factory, stop);
+        Prepared prepared;
+        if (entry == null) {
+            requireInitialMember(group);
+            prepared =
+                    imported == null ? bootstrap(group, factory, stop) : bootstrapFrom(imported, group, factory, stop);
+        } else if (imported == null) {
+            prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, stop);
+        } else {
+            throw new FlotillaException.InvalidRequest(
+                    "group " + group.groupId() + " already has a replica on this host; import under another group id");
+        }
         GroupRecord record = prepared.entry.group;
         engine.addresses().onMembership(record.founding());
         if (!ReplicaCatalog.hasJoined(record)) {
@@ -101,8 +118,37 @@ public final class ReplicaStarter {
         return prepared;
     }
 
+    private Prepared bootstrapFrom(Path file, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+        SnapshotImport imported = SnapshotImport.copy(file, engine.snapshots(), config.deployment(), group, true);
+        SnapshotRecord snapshot = imported.snapshot();
+        ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(imported.group());
+        entry.snapshot = snapshot;
+        ReplicaMachine machine;
+        try {
+            if (entry.group.kindCode() != factory.kind().code()) {
+                throw new FlotillaException.BadSnapshot(
+                        file + " is not a snapshot of a state machine of kind " + factory.kind(), null);
+            }
+            machine = machines.open(entry.key(), factory, snapshot, stop);
+        } catch (FlotillaException e) {
+            try {
+                engine.snapshots().delete(snapshot.name());
+            } catch (IOException notDeleted) {
+                LOG.warn("snapshot {} stays until the next start: {}", snapshot.name(), notDeleted.toString());
+            }
+            throw e;
+        }
+        LogWrite first = imported.firstWrite();
+        InitialState state = new InitialState(
+                imported.hardState(),
+                new TermRuns(snapshot.index(), snapshot.term()),
+                first.writeId(),
+                catalog.initial(entry.group.founding()),
+                snapshot.index());
+        return prepared(entry, handle(group, entry.group, machine), state, first);
+    }
+
     private Prepared bootstrap(GroupConfig group, StateMachineFactory factory, StopSignal stop) {
-        requireInitialMember(group);
         List<MembershipEntry> initial = catalog.initial(group.foundingMembership());
         Membership members = initial.get(0).membership();
         long groupUid = GroupUid.of(config.deployment(), group.groupId(), members);
@@ -179,6 +225,14 @@ public final class ReplicaStarter {
         }
         ReplicaMachine machine = open(entry, state.terms(), factory, stop);
         MachineOpener.requireFit(entry.key(), machine, state.terms());
+        boolean fromSnapshot = entry.snapshot != null && entry.snapshot.installing();
+        if (machine.kind() == StateMachineKind.ON_DISK
+                && !fromSnapshot
+                && state.memberships().stream()
+                        .anyMatch(each -> each.membership().features().supports(GroupFeatures.SESSIONS))) {
+            SessionRecovery.restore(
+                    entry.key(), machine, entry.sessions, state.terms().firstIndex(), catalog.store());
+        }
         return prepared(
                 entry, handle(group, entry.group, machine), state.withAppliedIndex(machine.appliedIndex()), null);
     }
@@ -189,8 +243,10 @@ public final class ReplicaStarter {
         SnapshotRecord snapshot = entry.snapshot;
         ReplicaMachine machine = machines.open(entry.key(), factory, snapshot, stop);
         long compacted = log.firstIndex() - 1;
-        if (machine.appliedIndex() >= compacted
+        boolean behind = machine.appliedIndex() < compacted || SessionRecovery.isBehind(machine, entry.sessions);
+        if (!behind
                 || snapshot == null
+                || snapshot.installing()
                 || snapshot.index() < compacted
                 || !machines.isIntact(snapshot)) {
             return machine;
@@ -226,13 +282,16 @@ public final class ReplicaStarter {
     }
 
     /** Prepares a replica that a group has added. It starts with an empty log and knows only the inviting leader. */
-    Prepared prepareInvited(Invitation invitation, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+    Prepared prepareInvited(Invitation invitation, GroupConfig group, StateMachineFactory offered, StopSignal stop) {
+        StateMachineFactory factory = invitation.witness() ? WitnessMachine.FACTORY : offered;
         SortedMap<Long, Member> members = new TreeMap<>();
         // The leader's host may have connected with another store before, which no longer counts.
         members.put(
                 invitation.leaderId(),
                 Member.of(invitation.leaderHost(), MemberRole.VOTER).withStore(invitation.leaderStore()));
-        members.put(invitation.replicaId(), Member.of(config.hostId(), MemberRole.LEARNER));
+        members.put(
+                invitation.replicaId(),
+                Member.of(config.hostId(), invitation.witness() ? MemberRole.WITNESS : MemberRole.LEARNER));
         Membership known = Membership.of(members, new TreeSet<>(), members.lastKey());
         ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
                 invitation.groupId(),
@@ -264,9 +323,13 @@ public final class ReplicaStarter {
             InitialState next,
             StopSignal stop) {
         entry.snapshot = before.snapshot();
-        ReplicaMachine machine = machines.open(before.key(), factory, entry.snapshot, stop);
-        ReplicaHandle handle = new ReplicaHandle(
-                before.config(), before.groupUid(), before.worker(), before.membership(), machine, engine.memory());
+        ReplicaMachine machine =
+                machines.open(before.key(), entry.isWitness() ? WitnessMachine.FACTORY : factory, entry.snapshot, stop);
+        // A handle takes from its first membership whether it is a witness, and the installed one may predate this
+        // replica.
+        Membership known = entry.isWitness() ? entry.group.founding() : before.membership();
+        ReplicaHandle handle =
+                new ReplicaHandle(before.config(), before.groupUid(), before.worker(), known, machine, engine.memory());
         return prepared(entry, handle, next.withAppliedIndex(machine.appliedIndex()), null);
     }
 
@@ -297,6 +360,12 @@ public final class ReplicaStarter {
             handle.publishSnapshot(snapshot.withInstalling(false));
             if (snapshot.installing()) {
                 records.add(write(snapshot.withInstalling(false)));
+            }
+            if (snapshot.installing() && handle.machine().kind() == StateMachineKind.ON_DISK) {
+                entry.sessions = handle.machine().checkpointSessions();
+                records.add(new RecordWrite(
+                        RecordKeys.sessionsKey(groupId),
+                        entry.sessions == null ? null : RecordCodec.encode(entry.sessions)));
             }
         }
         // After a membership change the initial members may be gone, so the replica no longer waits for them.

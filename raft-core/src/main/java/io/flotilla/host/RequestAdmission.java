@@ -1,23 +1,24 @@
 package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.HostMetrics;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
-import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.EntryKind;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.DelayRequest;
+import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
-import io.flotilla.request.ReconfigureRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TimedRequest;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -46,39 +47,86 @@ public final class RequestAdmission {
             Duration timeout,
             Routing routing) {
         if (length > Limits.MAX_PAYLOAD_BYTES) {
-            return CompletableFuture.failedFuture(
-                    new FlotillaException.PayloadTooBig(length, Limits.MAX_PAYLOAD_BYTES));
+            return metrics()
+                    .refused(
+                            HostMetrics.Operation.PROPOSAL,
+                            new FlotillaException.PayloadTooBig(length, Limits.MAX_PAYLOAD_BYTES));
         }
-        long timeoutNs = Request.timeoutNs(timeout);
-        ReplicaHandle handle = replicas.member(groupId);
-        FlotillaException refusal = refusal(timeout);
-        if (refusal == null && handle == null && routing == Routing.LOCAL_ONLY) {
-            refusal = new FlotillaException.UnknownGroup(groupId);
-        }
+        Proposal proposal = new Proposal(
+                groupId,
+                EntryKind.COMMAND,
+                copy(length, payload, buffer, offset),
+                Request.timeoutNs(timeout),
+                routing,
+                metrics().now());
+        metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
+        offer(proposal);
+        return proposal;
+    }
+
+    /** Queues a proposal, or fails it. */
+    void offer(Proposal proposal) {
+        FlotillaException refusal = refusal(proposal.deadlineNs());
+        refusal = refusal != null ? refusal : enqueue(proposal);
         if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
+            proposal.completeExceptionally(refusal);
         }
+    }
+
+    private @Nullable FlotillaException enqueue(Proposal proposal) {
+        ReplicaHandle handle = replicas.member(proposal.groupId());
         if (handle == null) {
-            Proposal distant = new Proposal(groupId, copy(length, payload, buffer, offset), timeoutNs, routing);
-            if (!engine.offerDistant(distant)) {
-                distant.completeExceptionally(new FlotillaException.Busy(
-                        "too many proposals are in flight for groups that have no replica on this host; back off"));
+            if (proposal.routing() == Routing.LOCAL_ONLY) {
+                return noReplica(proposal.groupId());
             }
-            return distant;
+            return engine.offerDistant(proposal)
+                    ? null
+                    : new FlotillaException.Busy(
+                            "too many proposals are in flight for groups that have no replica on this host; back off");
         }
         if (engine.isStoreFull()) {
-            return CompletableFuture.failedFuture(
-                    new FlotillaException.Busy("the disk of this host's log store is full; free disk space"));
+            return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
         }
-        if (!handle.admit(ProposalBatcher.weight(length))) {
-            return CompletableFuture.failedFuture(handle.busy());
+        long weight = ProposalBatcher.weight(proposal);
+        if (!handle.admit(weight)) {
+            return handle.busy();
         }
-        Proposal proposal = new Proposal(groupId, copy(length, payload, buffer, offset), timeoutNs, routing);
         if (!engine.worker(handle.worker()).offer(proposal)) {
-            handle.release(ProposalBatcher.weight(length));
-            proposal.completeExceptionally(inboxFull());
+            handle.release(weight);
+            return inboxFull();
         }
-        return proposal;
+        return null;
+    }
+
+    /** Calls {@code then} after a pause, or with a cause if the host is overloaded or closes. */
+    void delay(long groupId, long delayNs, CallerFuture.Observer<@Nullable Void> then) {
+        DelayRequest delay = new DelayRequest(groupId, delayNs);
+        delay.observe(then);
+        if (!engine.worker(engine.workerOf(groupId)).offer(delay)) {
+            delay.completeExceptionally(inboxFull());
+        }
+    }
+
+    /** False if this host or its replica has failed, so that a retry is pointless. */
+    boolean canRoute(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return !lifecycle.isClosed()
+                && engine.failure() == null
+                && (handle == null || !handle.status().hasFailed());
+    }
+
+    /** Whether this host has a full replica of the group, or waits to join it. */
+    boolean hasData(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle == null ? lifecycle.isLocal(groupId) : !handle.isWitness();
+    }
+
+    long nowNs() {
+        return engine.clock().nanoTime();
+    }
+
+    Measurements metrics() {
+        return engine.metrics();
     }
 
     private static byte[] copy(int length, byte @Nullable [] payload, @Nullable DirectBuffer buffer, int offset) {
@@ -93,10 +141,10 @@ public final class RequestAdmission {
 
     /** Passes a request to the local replica of its group. */
     public <T extends @Nullable Object> CompletableFuture<T> submit(TimedRequest<T> request, Duration timeout) {
-        FlotillaException refusal = refusal(timeout);
+        FlotillaException refusal = refusal(Request.timeoutNs(timeout));
         long groupId = request.groupId();
         if (refusal == null && !lifecycle.isLocal(groupId)) {
-            refusal = new FlotillaException.UnknownGroup(groupId);
+            refusal = noReplica(groupId);
         }
         if (refusal != null) {
             request.completeExceptionally(refusal);
@@ -106,7 +154,7 @@ public final class RequestAdmission {
         return request;
     }
 
-    private @Nullable FlotillaException refusal(Duration timeout) {
+    private @Nullable FlotillaException refusal(long timeoutNs) {
         if (lifecycle.isClosed()) {
             return new FlotillaException.Stopped(Outcome.NOT_APPLIED, "host " + hostId + " is closed");
         }
@@ -114,35 +162,25 @@ public final class RequestAdmission {
         if (failure != null) {
             return ReplicaStarter.takesNoPart(hostId, failure);
         }
-        if (timeout.isNegative() || timeout.isZero()) {
-            return new FlotillaException.DeadlineExceeded(
-                    Outcome.NOT_APPLIED, "the timeout " + timeout + " has already expired; it must be positive");
-        }
-        return null;
+        return timeoutNs > 0
+                ? null
+                : new FlotillaException.DeadlineExceeded(
+                        Outcome.NOT_APPLIED, "the timeout has already passed; it must be positive");
     }
 
     private static FlotillaException inboxFull() {
         return new FlotillaException.Busy("the request queue of the group's step worker is full; back off");
     }
 
-    /** Submits a membership change, unless the hosts that it names are invalid. */
-    public CompletableFuture<Membership> change(long groupId, MembershipEdit edit, Duration timeout) {
-        String problem = null;
-        if (edit instanceof MembershipEdit.Replace replace) {
-            problem = MembershipTargets.problem(replace.target());
-        } else if (edit instanceof MembershipEdit.OneHost one && one.spec() != null) {
-            problem = MembershipTargets.problem(Collections.singletonMap(one.hostId(), one.spec()));
-        }
-        return problem != null
-                ? CompletableFuture.failedFuture(MembershipTargets.invalid(groupId, problem))
-                : submit(new ReconfigureRequest(groupId, edit, Request.timeoutNs(timeout)), timeout);
-    }
-
     /**
      * Throws if {@code otherHost} is evidently not a member, because released programs expect that error to be thrown. A
      * replica that may have missed the addition of that host leaves the decision to the leader.
      */
-    public void requirePossibleMember(ReplicaHandle handle, String otherHost) {
+    public void requirePossibleMember(long groupId, String otherHost) {
+        ReplicaHandle handle = replicas.member(groupId);
+        if (handle == null) {
+            return;
+        }
         ReplicaStatus status = handle.status();
         if (status.isReady()
                 && !status.membership().hasHost(otherHost)
@@ -156,8 +194,27 @@ public final class RequestAdmission {
     public ReplicaHandle member(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
         if (handle == null) {
-            throw new FlotillaException.UnknownGroup(groupId);
+            throw noReplica(groupId);
         }
         return handle;
+    }
+
+    /** As {@link #member}, but also throws if the replica is a witness or holds the data of a second cluster. */
+    public ReplicaHandle fullReplica(long groupId) {
+        lifecycle.requireOpen();
+        ReplicaHandle handle = member(groupId);
+        if (handle.isWitness()) {
+            throw new FlotillaException.WitnessReplica(groupId);
+        }
+        if (engine.isSplitBrain()) {
+            throw ReplicaStarter.takesNoPart(hostId, String.valueOf(engine.failure()));
+        }
+        return handle;
+    }
+
+    private FlotillaException noReplica(long groupId) {
+        return engine.destroyed().contains(groupId)
+                ? new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)
+                : new FlotillaException.UnknownGroup(groupId);
     }
 }

@@ -30,6 +30,7 @@ public final class SnapshotExport {
 
     /** Brings the replica up to date if a quorum is reachable, takes a snapshot and copies it to a file. Blocks. */
     public static SnapshotInfo export(Engine engine, RequestAdmission requests, long groupId, Path target) {
+        requests.fullReplica(groupId);
         boolean linearizable = catchUp(engine, requests, groupId);
         ReplicaHandle handle = requests.member(groupId);
         if (handle.isStuck()

@@ -5,8 +5,12 @@ import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.model.HardState;
+import io.flotilla.model.LogStart;
+import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotReader;
@@ -16,6 +20,7 @@ import io.flotilla.spi.SnapshotStorage.NewFile;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * An exported snapshot copied into a host's storage to bootstrap a group. It has the original state, with the identity
@@ -32,12 +37,13 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
      * @throws FlotillaException.BadSnapshot if the file is not a whole snapshot of that group
      * @throws FlotillaException.SnapshotFailed if it cannot be written
      */
-    public static SnapshotImport copy(Path file, SnapshotStorage storage, String deployment, GroupConfig founding) {
+    public static SnapshotImport copy(
+            Path file, SnapshotStorage storage, String deployment, GroupConfig founding, boolean anyGroup) {
         try (StoredFile source = FileSnapshotStorage.openFile(file)) {
             SnapshotReader reader = new SnapshotReader(source);
             reader.verify();
             SnapshotHeader header = reader.header();
-            if (header.groupId() != founding.groupId()) {
+            if (!anyGroup && header.groupId() != founding.groupId()) {
                 throw new FlotillaException.BadSnapshot(
                         file + " is a snapshot of group " + header.groupId() + ", not of group " + founding.groupId(),
                         null);
@@ -78,5 +84,22 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
                 new GroupRecord(groupId, founding.replicaId(), groupUid, was.kindCode(), members),
                 new SnapshotRecord(
                         groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true));
+    }
+
+    public HardState hardState() {
+        return new HardState(snapshot.term(), 0, snapshot.index());
+    }
+
+    /** The write that starts the new replica's log after the snapshot. */
+    public LogWrite firstWrite() {
+        return new LogWrite(
+                new ReplicaKey(group.groupId(), group.replicaId()),
+                group.groupUid(),
+                1,
+                hardState(),
+                snapshot.index(),
+                List.of(),
+                0,
+                new LogStart(snapshot.index(), snapshot.term()));
     }
 }

@@ -9,6 +9,9 @@ public final class EntryKind {
     /** An encoded {@link Membership}. */
     public static final byte MEMBERSHIP = 2;
 
+    /** Opens or closes a client session, or carries a command of one. Requires {@link GroupFeatures#SESSIONS}. */
+    public static final byte SESSION = 3;
+
     private EntryKind() {}
 
     /**
@@ -16,6 +19,6 @@ public final class EntryKind {
      * skipped.
      */
     public static boolean isKnown(byte kind) {
-        return kind >= EMPTY && kind <= MEMBERSHIP;
+        return kind >= EMPTY && kind <= SESSION;
     }
 }

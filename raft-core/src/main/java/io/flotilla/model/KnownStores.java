@@ -2,6 +2,8 @@ package io.flotilla.model;
 
 import java.util.Collections;
 import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,13 @@ public record KnownStores(
     /** Returns a copy with the given {@code addresses}. */
     public KnownStores at(SortedMap<String, String> newAddresses) {
         return new KnownStores(latest, first, newAddresses);
+    }
+
+    /** Returns a copy in which the hosts that match {@code excluded} have no latest store. */
+    public KnownStores without(Predicate<String> excluded) {
+        SortedMap<String, Long> kept = new TreeMap<>(latest);
+        kept.keySet().removeIf(excluded);
+        return new KnownStores(kept, first, addresses);
     }
 
     /**

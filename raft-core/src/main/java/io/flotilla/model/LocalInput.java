@@ -2,6 +2,7 @@ package io.flotilla.model;
 
 import java.util.List;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /** What the engine tells a replica's protocol. Never crosses the wire. */
 public sealed interface LocalInput {
@@ -48,11 +49,22 @@ public sealed interface LocalInput {
      *
      * @param target every host that shall be a member, by hostId
      * @param stores log stores as this host has met them
+     * @param features recorded with the first entry of the change; null to keep the current ones
      */
-    record Reconfigure(SortedMap<String, MemberSpec> target, KnownStores stores) implements LocalInput {}
+    record Reconfigure(
+            SortedMap<String, MemberSpec> target,
+            KnownStores stores,
+            @Nullable GroupFeatures features) implements LocalInput {
+        public Reconfigure(SortedMap<String, MemberSpec> target, KnownStores stores) {
+            this(target, stores, null);
+        }
+    }
 
     /** While a change is under way: the log stores that this host has met, for members that have none on record. */
     record StoresMet(KnownStores stores) implements LocalInput {}
+
+    /** Changes the group's features. Ignored unless this replica leads and no membership entry is uncommitted. */
+    record SetFeatures(GroupFeatures features) implements LocalInput {}
 
     /** Messages to this replica were dropped or its connection broke. */
     record Unreachable(long replicaId) implements LocalInput {}

@@ -19,6 +19,7 @@ import java.util.TreeSet;
  * @param outgoing during joint consensus, the ids of the old configuration's voters and witnesses; otherwise empty
  * @param members every replica in either configuration
  * @param highestReplicaId the highest id that the group has assigned; ids are never reused
+ * @param features the optional features that all members support, and their settings
  */
 public record Membership(
         SortedMap<Long, String> voters,
@@ -26,7 +27,9 @@ public record Membership(
         SortedMap<Long, String> witnesses,
         SortedSet<Long> outgoing,
         SortedMap<Long, Member> members,
-        long highestReplicaId) {
+        long highestReplicaId,
+        GroupFeatures features) {
+
     /** @throws IllegalArgumentException if there is no voter, or the components contradict each other */
     public Membership {
         members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
@@ -62,6 +65,17 @@ public record Membership(
             SortedMap<Long, String> witnesses,
             SortedSet<Long> outgoing) {
         this(voters, learners, witnesses, outgoing, plain(voters, learners, witnesses, outgoing));
+    }
+
+    /** Creates the membership of a group that uses no optional feature. */
+    public Membership(
+            SortedMap<Long, String> voters,
+            SortedMap<Long, String> learners,
+            SortedMap<Long, String> witnesses,
+            SortedSet<Long> outgoing,
+            SortedMap<Long, Member> members,
+            long highestReplicaId) {
+        this(voters, learners, witnesses, outgoing, members, highestReplicaId, GroupFeatures.NONE);
     }
 
     private Membership(
@@ -101,12 +115,23 @@ public record Membership(
 
     /** Returns whether the replica is a voter in either configuration, and so can be the leader. */
     public boolean isVoter(long replicaId) {
-        return voters.containsKey(replicaId) || (outgoing.contains(replicaId) && !witnesses.containsKey(replicaId));
+        return voters.containsKey(replicaId) || (outgoing.contains(replicaId) && !isWitness(replicaId));
     }
 
     /** Returns whether the host has a replica in either configuration, in any role. */
     public boolean hasHost(String hostId) {
         return members.values().stream().anyMatch(member -> member.hostId().equals(hostId));
+    }
+
+    /** Returns a copy with other features. */
+    public Membership withFeatures(GroupFeatures newFeatures) {
+        return new Membership(voters, learners, witnesses, outgoing, members, highestReplicaId, newFeatures);
+    }
+
+    /** Returns whether the replica is a witness, including one that is joining or leaving. */
+    public boolean isWitness(long replicaId) {
+        Member member = members.get(replicaId);
+        return member != null && member.witness();
     }
 
     /** Returns whether a membership change is in progress: some member has not reached its target role. */
@@ -124,7 +149,8 @@ public record Membership(
 
     /** Returns whether only hosts and roles are set, as in version 1 of the membership format. */
     public boolean isPlain() {
-        return highestReplicaId == members.lastKey()
+        return features.equals(GroupFeatures.NONE)
+                && highestReplicaId == members.lastKey()
                 && members.values().stream().allMatch(Member::isPlain);
     }
 

@@ -21,6 +21,8 @@ final class Election {
     void campaign(boolean forTransfer) {
         if (raft.role().kind() == RoleKind.LEADER || !raft.canCampaign()) {
             raft.ignore("campaign", "already the leader, or not eligible to lead");
+        } else if (!forTransfer && isBoundByLease()) {
+            raft.timer().restart(raft.nowNs());
         } else if (raft.config().preVote() && !forTransfer) {
             raft.becomePreCandidate().ask();
         } else {
@@ -57,7 +59,7 @@ final class Election {
 
     /** Answers a question about an election that has not begun; nothing changes here, not even the timer (thesis §9.6). */
     void onPreVote(PreVote message) {
-        if (message.term() > raft.term() && raft.isLeaderSettled()) {
+        if (isBoundByLease() || (message.term() > raft.term() && raft.isLeaderSettled())) {
             raft.ignore(message, "heard from a leader recently");
             return;
         }
@@ -75,6 +77,10 @@ final class Election {
 
     /** Votes or refuses (thesis §3.4, §3.6.1). A learner votes too: it may be a voter that does not know it yet. */
     void onRequestVote(RequestVote message) {
+        if (!message.transfer() && isBoundByLease()) {
+            raft.ignore(message, "a leader may still hold a lease");
+            return;
+        }
         if (message.term() > raft.term()) {
             if (!message.transfer() && raft.isLeaderSettled()) {
                 raft.ignore(message, "heard from a leader recently");
@@ -95,5 +101,9 @@ final class Election {
 
     private boolean mayVoteFor(long candidate) {
         return raft.vote() == candidate || (raft.vote() == 0 && raft.leaderId() == 0);
+    }
+
+    private boolean isBoundByLease() {
+        return raft.leaseClock().forbidsVoting(raft.membership());
     }
 }

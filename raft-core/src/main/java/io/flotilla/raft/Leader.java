@@ -33,6 +33,7 @@ final class Leader extends Role {
     private final ReadIndex reads;
     private final ReadVoters readVoters;
     private final MembershipChange change;
+    private final LeaderLease lease;
     /** Something happened in this round that {@link #flush} has to look at. */
     private boolean work = true;
     /** An index may have reached a quorum. */
@@ -53,6 +54,7 @@ final class Leader extends Role {
         reads = new ReadIndex(raft);
         readVoters = new ReadVoters(raft, replication);
         change = new MembershipChange(raft, replication);
+        lease = new LeaderLease(raft, replication);
         quorumDeadlineNs = raft.nowNs() + raft.config().electionTimeoutNs();
         changing = isChanging();
     }
@@ -75,7 +77,14 @@ final class Leader extends Role {
 
     /** True if a proposal would be taken: not while leadership is handed over (thesis §3.10). */
     boolean canPropose() {
-        return raft().transferTarget() == 0;
+        return raft().transferTarget() == 0 && !raft().membership().features().destroyed();
+    }
+
+    /** Whether a read can be served at the commit index without asking a quorum. */
+    boolean useLease() {
+        boolean valid = hasCommittedInTerm() && lease.use();
+        work |= lease.wantsRenewal();
+        return valid;
     }
 
     /** True once an entry of this term is committed: only then does the leader know what is committed (thesis §6.4). */
@@ -149,6 +158,8 @@ final class Leader extends Role {
             append(change.begin(reconfigure));
         } else if (input instanceof LocalInput.StoresMet met) {
             append(change.stores(met.stores()));
+        } else if (input instanceof LocalInput.SetFeatures set) {
+            append(change.features(set.features()));
         } else {
             super.onInput(input);
         }
@@ -178,13 +189,18 @@ final class Leader extends Role {
             raft().ignore(message, "acknowledges entries that were never sent");
             return;
         }
-        counting |= progress.acknowledged(message.matchIndex(), log.firstIndex());
+        if (progress.acknowledged(message.matchIndex(), log.firstIndex())) {
+            counting = true;
+            if (progress.match() >= log.commit()) {
+                progress.inSync(raft().nowNs());
+            }
+        }
         noteCurrent(progress);
         work = true;
     }
 
     private void noteCurrent(Progress progress) {
-        if (changing) {
+        if (changing || raft().replicas().hasWitness()) {
             replication.noteCurrent(progress);
         }
     }
@@ -225,6 +241,7 @@ final class Leader extends Role {
     void onMembership() {
         replication.onMembership();
         readVoters.onMembership();
+        lease.revoke();
         changing = isChanging();
         farewell = !raft().membership().isJoint();
         counting = true;
@@ -260,12 +277,16 @@ final class Leader extends Role {
         if (farewell && log.memberships().currentIndex() <= log.commit()) {
             sayFarewell();
         }
-        if (reads.hasGathered() && hasCommittedInTerm()) {
+        if ((reads.hasGathered() || lease.wantsRenewal()) && hasCommittedInTerm()) {
             boolean hasMany = reads.gatheredCallers() >= MANY_READS;
             long sequence = reads.begin(log.commit());
             raft().observer().onReadRound(sequence);
-            readVoters.ask(sequence, hasMany);
+            readVoters.ask(sequence, hasMany || lease.wantsRenewal());
+            if (lease.wantsRenewal()) {
+                lease.onRenewalSent(sequence);
+            }
         }
+        lease.countAnswers();
         if (reads.pendingSequence() != 0 || readVoters.isComparing()) {
             long confirmed = replication.readsAnswered(reads.sequence());
             readVoters.onConfirmed(confirmed);
@@ -371,6 +392,7 @@ final class Leader extends Role {
         Progress target = timeoutNowSent ? null : replication.progress(raft().transferTarget());
         if (target != null && target.match() == log.lastIndex()) {
             timeoutNowSent = true;
+            lease.disable();
             raft().outbox()
                     .send(new TimeoutNow(
                             raft().groupId(), raft().groupUid(), raft().selfId(), target.id(), raft().term()));

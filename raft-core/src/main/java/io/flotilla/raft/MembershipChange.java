@@ -4,6 +4,7 @@ import io.flotilla.codec.MembershipCodec;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;
@@ -37,7 +38,8 @@ final class MembershipChange {
             raft.update().changeRefused = new ChangeRefused(reason, now);
             return null;
         }
-        Membership next = Reconfiguration.begin(now, input.target(), input.stores());
+        Membership base = input.features() == null ? now : now.withFeatures(input.features());
+        Membership next = Reconfiguration.begin(base, input.target(), input.stores());
         return next.equals(now) ? null : next;
     }
 
@@ -58,6 +60,14 @@ final class MembershipChange {
         }
         Membership next = Reconfiguration.withStores(now, met);
         return next.equals(now) ? null : next;
+    }
+
+    /** Returns the entry that sets the group's features, or null if it cannot be appended now or changes nothing. */
+    @Nullable
+    Membership features(GroupFeatures features) {
+        Membership now = raft.membership();
+        boolean possible = isSettled() && !now.isJoint() && raft.transferTarget() == 0;
+        return possible && !features.equals(now.features()) ? now.withFeatures(features) : null;
     }
 
     /** The next entry of the change under way; null while there is none, or it has to wait. */
@@ -91,7 +101,9 @@ final class MembershipChange {
     /** True if the newest membership is committed, and an entry of this term: only then is another one appended. */
     private boolean isSettled() {
         RaftLog log = raft.log();
-        return log.memberships().currentIndex() <= log.commit() && log.termAt(log.commit()) == raft.term();
+        return !raft.membership().features().destroyed()
+                && log.memberships().currentIndex() <= log.commit()
+                && log.termAt(log.commit()) == raft.term();
     }
 
     /**
@@ -101,19 +113,22 @@ final class MembershipChange {
     private boolean isReady(Membership now) {
         int voters = 0;
         int present = 0;
+        boolean anyFullReplica = false;
         for (Map.Entry<Long, Member> entry : now.members().entrySet()) {
             Member member = entry.getValue();
-            if (member.target() != MemberRole.VOTER) {
+            if (member.target() != MemberRole.VOTER && member.target() != MemberRole.WITNESS) {
                 continue;
             }
             boolean current = entry.getKey() == raft.selfId() || replication.isCurrent(entry.getKey());
-            if (member.role() != MemberRole.VOTER && (!current || member.storeIncarnation() == 0)) {
+            if (member.role() == MemberRole.LEARNER && (!current || member.storeIncarnation() == 0)) {
                 return false;
             }
             voters++;
+            anyFullReplica |= current && !member.witness();
             present += current ? 1 : 0;
         }
-        return present >= Quorum.majority(voters);
+        // Witnesses alone could commit the joint entry, but never elect a leader.
+        return present >= Quorum.majority(voters) && anyFullReplica;
     }
 
     /** Makes the entry of a membership. */

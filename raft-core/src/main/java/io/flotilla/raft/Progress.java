@@ -51,10 +51,14 @@ final class Progress {
     /** When it was last heard in this term. */
     private long heardAtNs;
 
+    /** When it was last seen to keep up with the log. A new leader assumes that every member does. */
+    private long inSyncAtNs;
+
     Progress(long id, long next, Inflights inflights, long nowNs) {
         this.id = id;
         this.next = next;
         this.inflights = inflights;
+        inSyncAtNs = nowNs;
         heardAtNs = nowNs;
     }
 
@@ -95,6 +99,15 @@ final class Progress {
     void current(long nowNs) {
         current = true;
         currentAtNs = nowNs;
+        inSyncAtNs = nowNs;
+    }
+
+    void inSync(long nowNs) {
+        inSyncAtNs = nowNs;
+    }
+
+    boolean isInSyncSince(long sinceNs) {
+        return inSyncAtNs - sinceNs >= 0;
     }
 
     boolean isCurrentSince(long sinceNs) {

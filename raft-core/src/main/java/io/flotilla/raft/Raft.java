@@ -44,6 +44,7 @@ final class Raft {
     private final RaftLog log;
     private final ElectionTimer timer;
     private final Election election;
+    private final LeaseClock leaseClock = new LeaseClock();
 
     /** The membership in force, as the quorum arithmetic wants it. */
     private Replicas replicas;
@@ -74,7 +75,6 @@ final class Raft {
         this.nowNs = nowNs;
         MembershipLog memberships = new MembershipLog(start.memberships());
         replicas = new Replicas(memberships.current(), config.key().replicaId());
-        refuseWitness();
         term = start.hardState().term();
         vote = start.hardState().vote();
         durability = new Durability(start.lastWriteId());
@@ -254,6 +254,7 @@ final class Raft {
         }
         leaderHeardNs = nowNs;
         timer.restart(nowNs);
+        leaseClock.onLeaderHeard();
     }
 
     /**
@@ -341,6 +342,10 @@ final class Raft {
         return election;
     }
 
+    LeaseClock leaseClock() {
+        return leaseClock;
+    }
+
     Role role() {
         return role;
     }
@@ -399,7 +404,6 @@ final class Raft {
         }
         replicas = new Replicas(membership(), selfId());
         left = replicas.self() < 0 && selfId() <= membership().highestReplicaId();
-        refuseWitness();
         if (role.kind() == RoleKind.FOLLOWER || role.kind() == RoleKind.LEARNER) {
             if (role.kind() != passiveKind()) {
                 enter(passiveRole());
@@ -407,12 +411,6 @@ final class Raft {
             }
         } else {
             role.onMembership();
-        }
-    }
-
-    private void refuseWitness() {
-        if (replicas.membership().witnesses().containsKey(selfId())) {
-            throw new ProtocolError(name() + " is a witness, which is not supported yet");
         }
     }
 

@@ -9,6 +9,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.Update;
 import io.flotilla.spi.RandomSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -174,6 +175,43 @@ public final class RaftNode {
     /** True if a {@link LocalInput.Propose} would be taken now: leader, and no transfer in progress. */
     public boolean canPropose() {
         return raft.role() instanceof Leader leader && leader.canPropose();
+    }
+
+    /** Whether the group uses leases, so that {@link #observeClock} must precede each input. */
+    public boolean usesLeases() {
+        return raft.replicas().membership().features().leaseMs() > 0;
+    }
+
+    /** Passes in real monotonic time, read after the next input was received. */
+    public void observeClock(long realNs) {
+        raft.leaseClock().observe(realNs);
+    }
+
+    /** Whether this leader may serve a read at its commit index without a quorum. Starts a renewal if one is due. */
+    public boolean useLease(long realNs) {
+        observeClock(realNs);
+        return raft.role() instanceof Leader leader && leader.useLease();
+    }
+
+    /** Whether the entry that destroys the group is committed. */
+    public boolean isDestroyed() {
+        return raft.replicas().membership().features().destroyed() && membershipIndex() <= commitIndex();
+    }
+
+    /** The other voters that have answered this leader since {@code heardSinceNs} and are being replicated to. */
+    public List<Long> responsiveVoters(long heardSinceNs) {
+        List<Long> voters = new ArrayList<>();
+        if (raft.role() instanceof Leader leader) {
+            for (long id : membership().voters().keySet()) {
+                Progress progress = leader.replication().progress(id);
+                if (progress != null
+                        && progress.state() == Progress.State.REPLICATE
+                        && progress.heardAtNs() - heardSinceNs >= 0) {
+                    voters.add(id);
+                }
+            }
+        }
+        return voters;
     }
 
     /** True for a leader that has committed an entry of its own term (thesis §6.4), and for a follower that knows such a leader's commit. */

@@ -50,7 +50,7 @@ final class Reconfiguration {
                     ++highest,
                     withStore(fresh, stores).withTarget(host.getValue().role()));
         }
-        return Membership.of(members, new TreeSet<>(), highest);
+        return Membership.of(members, new TreeSet<>(), highest).withFeatures(now.features());
     }
 
     /** A change says where all members are: who joins knows nobody yet, and may have to call any of them. */
@@ -75,7 +75,7 @@ final class Reconfiguration {
     static Membership withStores(Membership now, KnownStores stores) {
         SortedMap<Long, Member> members = new TreeMap<>();
         now.members().forEach((id, member) -> members.put(id, withStore(member, stores)));
-        return Membership.of(members, now.outgoing(), now.highestReplicaId());
+        return Membership.of(members, now.outgoing(), now.highestReplicaId()).withFeatures(now.features());
     }
 
     /** The joint entry: everybody is what it will be, and the voters until now decide as well. */
@@ -84,7 +84,7 @@ final class Reconfiguration {
         now.members().forEach((id, member) -> members.put(id, member.withRole(member.target())));
         TreeSet<Long> outgoing = new TreeSet<>(now.voters().keySet());
         outgoing.addAll(now.witnesses().keySet());
-        return Membership.of(members, outgoing, now.highestReplicaId());
+        return Membership.of(members, outgoing, now.highestReplicaId()).withFeatures(now.features());
     }
 
     /** The last entry: those who leave are gone. */
@@ -95,7 +95,7 @@ final class Reconfiguration {
                 members.put(id, member);
             }
         });
-        return Membership.of(members, new TreeSet<>(), joint.highestReplicaId());
+        return Membership.of(members, new TreeSet<>(), joint.highestReplicaId()).withFeatures(joint.features());
     }
 
     /** What {@code now} will be when its change is over. */

@@ -1,5 +1,6 @@
 package io.flotilla.raft;
 
+import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import java.util.Arrays;
 import java.util.Collection;
@@ -21,6 +22,8 @@ final class Replicas {
     /** Position of this replica, or -1 when it is no member. */
     private final int self;
 
+    private final boolean hasWitness;
+
     Replicas(Membership membership, long selfId) {
         this.membership = membership;
         ids = toArray(membership.members().keySet());
@@ -29,6 +32,7 @@ final class Replicas {
         incoming = positionsOf(deciding);
         outgoing = positionsOf(membership.outgoing());
         self = positionOf(selfId);
+        hasWitness = membership.members().values().stream().anyMatch(Member::witness);
     }
 
     Membership membership() {
@@ -52,6 +56,14 @@ final class Replicas {
     /** Position of this replica; -1 when it is no member. */
     int self() {
         return self;
+    }
+
+    boolean hasWitness() {
+        return hasWitness;
+    }
+
+    boolean isWitness(long id) {
+        return hasWitness && membership.isWitness(id);
     }
 
     int[] incoming() {

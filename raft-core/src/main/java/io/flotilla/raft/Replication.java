@@ -437,7 +437,7 @@ final class Replication {
             progress.probed();
         }
         while (progress.state() == Progress.State.REPLICATE
-                && progress.next() <= log.lastIndex()
+                && progress.next() <= sendLimit(progress)
                 && progress.inflights().hasRoom()) {
             // A block that is compacted in part stays in memory whole: what it follows may be known no more.
             if (progress.next() < log.memory().firstIndex() || progress.next() < log.firstIndex()) {
@@ -459,7 +459,7 @@ final class Replication {
         List<EntryBlock> blocks = List.of();
         if (next <= log.lastIndex() && next >= log.memory().firstIndex()) {
             cutFrom(next);
-            blocks = cut;
+            blocks = sendable(progress, cut);
         }
         raft.outbox().send(message(progress, next, blocks));
         progress.probed();
@@ -484,9 +484,22 @@ final class Replication {
                         Math.max(room, raft.config().maxMessageBytes())));
     }
 
-    private void replicate(Progress progress, List<EntryBlock> blocks, int bytes) {
-        raft.outbox().send(message(progress, progress.next(), blocks));
-        progress.sent(blocks.get(blocks.size() - 1).lastIndex(), bytes);
+    private void replicate(Progress progress, List<EntryBlock> available, int bytes) {
+        List<EntryBlock> blocks = sendable(progress, available);
+        if (!blocks.isEmpty()) {
+            raft.outbox().send(message(progress, progress.next(), blocks));
+            progress.sent(blocks.get(blocks.size() - 1).lastIndex(), bytes);
+        }
+    }
+
+    private long sendLimit(Progress progress) {
+        return replicas.isWitness(progress.id()) ? WitnessFeed.limit(raft, this) : log.lastIndex();
+    }
+
+    private List<EntryBlock> sendable(Progress progress, List<EntryBlock> blocks) {
+        return replicas.isWitness(progress.id())
+                ? WitnessFeed.strip(blocks, sendLimit(progress), raft.groupUid())
+                : blocks;
     }
 
     private Replicate message(Progress progress, long next, List<EntryBlock> blocks) {

@@ -16,7 +16,9 @@ final class Status {
                     + raft.term() + "; no majority: no answer from replicas "
                     + contender.tally().silent();
         }
-        if (!raft.canCampaign() && role.kind() != RoleKind.LEARNER) {
+        if (!raft.canCampaign()
+                && role.kind() != RoleKind.LEARNER
+                && !raft.replicas().isWitness(raft.selfId())) {
             return "not a voter of its group";
         }
         if (raft.leaderId() == 0) {
@@ -35,6 +37,9 @@ final class Status {
             add(words, "waiting for a quorum: " + pointers(log));
         }
         Replicas replicas = raft.replicas();
+        if (!raft.membership().witnesses().isEmpty() && WitnessFeed.secondCopy(raft, leader.replication(), nowNs) < 0) {
+            add(words, "new data has a single copy, because no other full replica is keeping up");
+        }
         for (int i = 0; i < replicas.size(); i++) {
             Progress progress = leader.replication().progress(replicas.idAt(i));
             if (progress != null) {

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.HostMetrics;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Update;
 import io.flotilla.raft.RaftNode;
@@ -61,7 +62,7 @@ final class ApplyFeed {
         this.machine = machine;
         this.proposals = proposals;
         this.services = services;
-        this.task = new ApplyTask(replica, machine, services.completions());
+        this.task = new ApplyTask(replica, machine, services.completions(), services.metrics());
         this.applied = machine.appliedIndex();
     }
 
@@ -139,6 +140,12 @@ final class ApplyFeed {
         task.low = low;
         task.high = high;
         proposals.take(low, high, task.batches);
+        for (int i = 0; i < task.batches.size(); i++) {
+            services.metrics()
+                    .since(
+                            HostMetrics.Sample.REPLICATION_NS,
+                            task.batches.get(i).measuredNs());
+        }
         return true;
     }
 
@@ -152,6 +159,10 @@ final class ApplyFeed {
                 appliedBytes += block.lastIndex() <= applied ? block.length() : 0;
             }
         } else if (done.syncOnly) {
+            if (done.checkpoint != null && replica.failure() == null) {
+                // Written before any compaction that this sync allows.
+                services.recordSessions(replica.handle(), done.checkpoint);
+            }
             synced = Math.max(synced, done.syncedIndex);
         }
         done.clear();

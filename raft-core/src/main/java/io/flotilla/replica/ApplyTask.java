@@ -1,8 +1,11 @@
 package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.HostMetrics;
 import io.flotilla.ProposalResult;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.model.EntryBlock;
+import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import io.flotilla.rsm.ReplicaMachine;
@@ -20,6 +23,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
     private final Replica replica;
     private final ReplicaMachine machine;
     private final Completions completions;
+    private final Measurements metrics;
     final List<EntryBlock> blocks = new ArrayList<>();
     final List<ProposalBatch> batches = new ArrayList<>();
     /** Served after the entries; of machines whose lookups must not run beside updates. */
@@ -32,6 +36,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
     boolean syncOnly;
     /** What a sync made durable; 0 for nothing. */
     long syncedIndex;
+    /** The session table at that sync; null if it is unchanged. */
+    StoredRecord.@Nullable SessionsRecord checkpoint;
 
     private @Nullable String syncProblem;
 
@@ -40,7 +46,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
     /** Completions for the callers' executor. */
     private List<Runnable> completed = List.of();
 
-    ApplyTask(Replica replica, ReplicaMachine machine, Completions completions) {
+    ApplyTask(Replica replica, ReplicaMachine machine, Completions completions, Measurements metrics) {
+        this.metrics = metrics;
         this.replica = replica;
         this.machine = machine;
         this.completions = completions;
@@ -68,7 +75,10 @@ public final class ApplyTask implements ReplicaMachine.Results {
             if (syncOnly) {
                 sync();
             } else if (low < high) {
+                long startNs = metrics.now();
                 machine.apply(blocks, low, high, batches.isEmpty() ? null : this);
+                metrics.since(HostMetrics.Sample.APPLY_NS, startNs);
+                metrics.record(HostMetrics.Sample.APPLY_ENTRIES, high - low);
             }
         } catch (Throwable e) { // whatever user code throws fails its replica, and no thread of the host
             failure = e;
@@ -85,6 +95,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         syncedIndex = 0;
         try {
             syncedIndex = machine.sync();
+            checkpoint = machine.checkpointSessions();
         } catch (StorageFullException e) {
             syncProblem = String.valueOf(e.getMessage());
         }
@@ -103,25 +114,39 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     @Override
     public void onResult(long index, long value, byte @Nullable [] data) {
-        while (batchAt < batches.size() && batches.get(batchAt).lastIndex() < index) {
-            batchAt++;
+        ProposalBatch batch = batchOf(index);
+        if (batch == null) {
+            return;
         }
-        if (batchAt < batches.size() && batches.get(batchAt).firstIndex() <= index) {
-            ProposalBatch batch = batches.get(batchAt);
-            if (completions.isElsewhere()) {
-                completeElsewhere(batch.proposal((int) (index - batch.firstIndex())), index, batch.term(), value, data);
-            } else {
-                batch.complete(index, value, data);
-            }
+        if (completions.isElsewhere()) {
+            completeElsewhere(() -> batch.complete(index, value, data));
+        } else {
+            batch.complete(index, value, data);
         }
     }
 
-    private void completeElsewhere(Proposal proposal, long index, long term, long value, byte @Nullable [] data) {
+    @Override
+    public void onSkipped(long index, @Nullable ProposalResult first, @Nullable FlotillaException cause) {
+        ProposalBatch batch = batchOf(index);
+        if (batch != null) {
+            Proposal proposal = batch.proposal((int) (index - batch.firstIndex()));
+            completeElsewhere(
+                    cause == null ? () -> proposal.answer(first) : () -> proposal.completeExceptionally(cause));
+        }
+    }
+
+    private @Nullable ProposalBatch batchOf(long index) {
+        while (batchAt < batches.size() && batches.get(batchAt).lastIndex() < index) {
+            batchAt++;
+        }
+        return batchAt < batches.size() && batches.get(batchAt).firstIndex() <= index ? batches.get(batchAt) : null;
+    }
+
+    private void completeElsewhere(Runnable completing) {
         if (completed.isEmpty()) {
             completed = new ArrayList<>();
         }
-        ProposalResult result = new ProposalResult(index, term, value, data);
-        completed.add(() -> proposal.answer(result));
+        completed.add(completing);
     }
 
     private void deliver() {
@@ -151,6 +176,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         lookups.clear();
         syncOnly = false;
         syncProblem = null;
+        checkpoint = null;
         failure = null;
     }
 }

@@ -3,8 +3,10 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
 import io.flotilla.model.AdvertisedAddress;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HostIds;
 import io.flotilla.model.KnownStores;
+import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
@@ -25,17 +27,22 @@ public final class MembershipTargets {
             return "a group needs at least one voter, and the change would leave none";
         }
         for (Map.Entry<String, MemberSpec> host : target.entrySet()) {
-            String problem = HostIds.problem(host.getKey());
+            String problem = hostProblem(host.getKey(), host.getValue().address());
             if (problem != null) {
                 return problem;
             }
-            String address = host.getValue().address();
-            problem = address.isEmpty() ? null : AdvertisedAddress.problem(address);
-            if (problem != null) {
-                return "host " + host.getKey() + ": " + problem;
-            }
         }
         return null;
+    }
+
+    /** Returns why no member can have this host id or address, or null. The address may be empty. */
+    public static @Nullable String hostProblem(String hostId, String address) {
+        String problem = HostIds.problem(hostId);
+        if (problem != null || address.isEmpty()) {
+            return problem;
+        }
+        problem = AdvertisedAddress.problem(address);
+        return problem == null ? null : "host " + hostId + ": " + problem;
     }
 
     /** Returns why {@code current} cannot be changed to {@code target}, or null. */
@@ -44,6 +51,7 @@ public final class MembershipTargets {
         Map<String, MemberSpec> checked = new TreeMap<>(target);
         checked.keySet().removeIf(host -> HostIds.problem(host) != null && current.hasHost(host));
         String problem = problem(checked);
+        problem = problem != null ? problem : witnessProblem(current, target, stores);
         if (problem != null) {
             return problem;
         }
@@ -62,6 +70,30 @@ public final class MembershipTargets {
         return current.highestReplicaId() > Long.MAX_VALUE - added
                 ? "no replica ids are left above " + current.highestReplicaId() + "; import a snapshot into a new group"
                 : null;
+    }
+
+    private static @Nullable String witnessProblem(
+            Membership current, Map<String, MemberSpec> target, KnownStores stores) {
+        long witnesses = target.values().stream()
+                .filter(spec -> spec.role() == MemberRole.WITNESS)
+                .count();
+        long voters = target.values().stream()
+                .filter(spec -> spec.role() == MemberRole.VOTER)
+                .count();
+        if (witnesses > voters) {
+            return "it would have more witnesses (" + witnesses + ") than voters (" + voters + ")";
+        }
+        if (witnesses > 0 && !current.features().supports(GroupFeatures.WITNESSES)) {
+            return "its members are not recorded to support witnesses";
+        }
+        for (Member member : current.members().values()) {
+            MemberSpec spec = target.get(member.hostId());
+            if (spec != null && !stores.isLost(member) && member.witness() != (spec.role() == MemberRole.WITNESS)) {
+                return "host " + member.hostId()
+                        + " cannot change between witness and full replica; remove it, then add it again";
+            }
+        }
+        return null;
     }
 
     /** The error for a target that has a {@link #problem}. */

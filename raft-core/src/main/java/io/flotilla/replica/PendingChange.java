@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostRequest;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;
@@ -18,6 +19,7 @@ import io.flotilla.request.ReconfigureRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One membership change, carried out as a compare-and-set loop. The edit is applied to the committed membership and
@@ -61,7 +63,7 @@ final class PendingChange {
     boolean advance(long nowNs) {
         MembershipEntry committed = raft.committedMembership();
         Membership current = committed.membership();
-        KnownStores stores = services.stores();
+        KnownStores stores = services.stores(raft.membership());
         SortedMap<String, MemberSpec> target = edit.targetOf(current);
         long expected =
                 edit instanceof MembershipEdit.Replace replace ? replace.expectedIndex() : MembershipEdit.ANY_INDEX;
@@ -121,17 +123,32 @@ final class PendingChange {
         }
         boolean leads = raft.role() == RoleKind.LEADER;
         boolean checksIndex = leads || !services.lacksFeature(leaderHost, Handshake.EXPECTED_MEMBERSHIP);
-        String older = conditional && !checksIndex ? leaderHost : services.olderHost(target.keySet());
-        String problem = older != null
-                ? "host " + older + " runs a release that does not support this change; upgrade it first"
-                : MembershipTargets.problem(committed.membership(), target, services.stores());
-        if (problem != null) {
-            return fail(MembershipTargets.invalid(request.groupId(), problem));
+        if (conditional && !checksIndex) {
+            return fail(new FlotillaException.Unsupported("the leader's host " + leaderHost
+                    + " runs a release without conditional membership changes; upgrade it first"));
+        }
+        Membership base = committed.membership();
+        if (!base.features().supports(GroupFeatures.WITNESSES)
+                && target.values().stream().anyMatch(spec -> spec.role() == MemberRole.WITNESS)) {
+            // The entry that adds the first witness also records the feature.
+            FlotillaException refusal = leads
+                    ? FeatureChange.unsupported(request.groupId(), base, GroupFeatures.WITNESSES, services)
+                    : new FlotillaException.LeadershipLost(
+                            Outcome.UNKNOWN, replica.key() + " lost its leadership; try again");
+            if (refusal != null) {
+                return fail(refusal);
+            }
+            base = base.withFeatures(new GroupFeatures(
+                    FeatureChange.common(base, services), base.features().leaseMs(), false));
+        }
+        FlotillaException refusal = refusal(base, target);
+        if (refusal != null) {
+            return fail(refusal);
         }
         sentForIndex = committed.index();
         sentNs = nowNs;
         if (leads) {
-            raft.step(new LocalInput.Reconfigure(target, services.stores()), nowNs);
+            raft.step(new LocalInput.Reconfigure(target, services.stores(base), base.features()), nowNs);
         } else {
             long index = checksIndex ? committed.index() : MembershipEdit.ANY_INDEX;
             services.send(
@@ -139,6 +156,22 @@ final class PendingChange {
                     new HostRequest.Reconfigure(0, request.groupId(), replica.groupUid(), 0, target, index));
         }
         return false;
+    }
+
+    private @Nullable FlotillaException refusal(Membership base, SortedMap<String, MemberSpec> target) {
+        for (String host : target.keySet()) {
+            if (!base.hasHost(host)
+                    && services.lacksFeature(host, base.features().supported())) {
+                return new FlotillaException.Unsupported(
+                        "host " + host + " runs a release without the features that group " + request.groupId()
+                                + " uses; upgrade it first");
+            }
+        }
+        String older = services.olderHost(target.keySet());
+        String problem = older != null
+                ? "host " + older + " runs a release that does not support this change; upgrade it first"
+                : MembershipTargets.problem(base, target, services.stores(base));
+        return problem == null ? null : MembershipTargets.invalid(request.groupId(), problem);
     }
 
     /** The local replica was removed and sees no further entries. Returns whether that completed this change. */
@@ -149,11 +182,11 @@ final class PendingChange {
             // A learner never receives the entry that removes it.
             SortedMap<String, MemberSpec> target = edit.targetOf(last);
             return MembershipTargets.problem(target) == null
-                    && answer(RaftNode.outcomeOf(last, target, services.stores()));
+                    && answer(RaftNode.outcomeOf(last, target, services.stores(raft.membership())));
         }
         return hasStarted()
                 && !last.contains(replica.key().replicaId())
-                && isIncluded(last, services.stores())
+                && isIncluded(last, services.stores(raft.membership()))
                 && answer(last);
     }
 
@@ -173,7 +206,7 @@ final class PendingChange {
                 pending.add("host " + member.hostId() + " is " + member.role().words() + " with target role "
                         + member.target().words());
             }
-            if (member.target() == MemberRole.VOTER) {
+            if (member.target() == MemberRole.VOTER || member.target() == MemberRole.WITNESS) {
                 newVoters.add(member.hostId());
             }
             if (current.outgoing().contains(id)) {

@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.model.MembershipEntry;
+import io.flotilla.request.FeatureRequest;
 import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.ReconfigureRequest;
 import io.flotilla.request.Request;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class PendingChanges {
     private static final int MAX_CALLS = 1024;
 
-    /** {@code change} is null for a read. */
+    /** {@code change} is null unless the request is a {@link ReconfigureRequest}. */
     private record Call(
             Request request,
             CommitBarrier barrier,
@@ -40,7 +41,7 @@ final class PendingChanges {
         return calls.isEmpty();
     }
 
-    /** Adds a {@link MembershipRequest} or a {@link ReconfigureRequest}. */
+    /** Adds a {@link MembershipRequest}, a {@link FeatureRequest} or a {@link ReconfigureRequest}. */
     void add(Request request) {
         if (calls.size() >= MAX_CALLS) {
             services.fail(
@@ -72,6 +73,10 @@ final class PendingChanges {
                 } else {
                     earlierChangeWaits |= !call.change.isAccepted();
                 }
+            } else if (call.request instanceof FeatureRequest feature) {
+                if (current && FeatureChange.advance(feature, replica.raft(), services, nowNs)) {
+                    all.remove();
+                }
             } else if (current && call.request instanceof MembershipRequest read) {
                 MembershipEntry committed = replica.raft().committedMembership();
                 all.remove();
@@ -91,14 +96,15 @@ final class PendingChanges {
                     call.change != null
                             ? call.change.timeout()
                             : new FlotillaException.DeadlineExceeded(
-                                    Outcome.NOT_APPLIED,
+                                    call.request instanceof FeatureRequest ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
                                     replica.key() + " no quorum confirmed the membership before the deadline"));
         }
     }
 
     /** Removes and returns the requests that have had no effect yet. */
     List<Request> takeUnstarted() {
-        return take(call -> call.change == null || !call.change.hasStarted()).stream()
+        return take(call -> call.change == null ? call.request instanceof MembershipRequest : !call.change.hasStarted())
+                .stream()
                 .map(Call::request)
                 .toList();
     }

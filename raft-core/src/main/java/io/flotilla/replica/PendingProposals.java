@@ -1,10 +1,12 @@
 package io.flotilla.replica;
 
+import io.flotilla.raft.RaftNode;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The proposals of one replica: those that wait to be appended, and those that were appended by this leader and wait to be applied, in log order.
@@ -67,6 +69,13 @@ final class PendingProposals {
         List<ProposalBatch> all = new ArrayList<>(appended);
         appended.clear();
         return all;
+    }
+
+    /** Removes and returns the newest batch if another leader has overwritten its last entry; otherwise null. */
+    @Nullable
+    ProposalBatch takeOverwritten(RaftNode raft) {
+        ProposalBatch last = appended.peekLast();
+        return last != null && raft.termAt(last.lastIndex()) != last.term() ? appended.removeLast() : null;
     }
 
     /** Takes everything that waits. */

@@ -3,6 +3,9 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.Routing;
+import io.flotilla.codec.GroupCall;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
@@ -41,6 +44,9 @@ final class PendingRequests {
     private final ApplyFeed feed;
     private final PendingProposals proposals;
     private final PendingReads reads;
+    private final IndexedReads indexedReads = new IndexedReads();
+    /** Some waiting proposal may be a group call or a session entry, which the leader has to check. */
+    private boolean mayHaveCalls;
     /** Lookups that run, or wait for a thread. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
     /** Lookups go where updates go, since they must not run beside them. */
@@ -77,6 +83,7 @@ final class PendingRequests {
     boolean isEmpty() {
         return proposals.isEmpty()
                 && reads.isEmpty()
+                && indexedReads.count() == 0
                 && lookups.isEmpty()
                 && !feed.hasCallers()
                 && awaitingReady.isEmpty()
@@ -86,21 +93,30 @@ final class PendingRequests {
 
     /** Reads that count against what may wait here: for their turn, their index, or its application. */
     int waitingReads() {
-        return reads.count();
+        return reads.count() + indexedReads.count();
     }
 
     // ---- arrival ----------------------------------------------------------------------------------------------------
 
     void add(Proposal proposal) {
         proposals.waiting().addLast(proposal);
+        mayHaveCalls |= proposal.kind() != EntryKind.COMMAND;
     }
 
     void add(ReadRequest read) {
-        if (reads.count() >= MAX_WAITING_READS) {
+        if (waitingReads() >= MAX_WAITING_READS) {
             services.fail(read, tooMany("reads", MAX_WAITING_READS));
             return;
         }
-        reads.add(read);
+        if (handle.isWitness()) {
+            services.fail(read, new FlotillaException.WitnessReplica(key.groupId()));
+        } else if (read.index() >= 0) {
+            indexedReads.add(read.index(), read);
+        } else if (read.index() == ReadRequest.LEASE && raft.usesLeases() && raft.useLease(services.clockNs())) {
+            indexedReads.add(raft.commitIndex(), read);
+        } else {
+            reads.add(read);
+        }
     }
 
     void add(ReadyRequest request) {
@@ -130,6 +146,16 @@ final class PendingRequests {
                     new FlotillaException.InvalidRequest(
                             "replica " + request.target() + " is not a voter of group " + key.groupId()
                                     + "; voters are " + raft.membership().voters()));
+        } else if (services.isDraining(replica.hostOf(request.target()))) {
+            services.fail(
+                    request,
+                    new FlotillaException.Busy("host " + replica.hostOf(request.target())
+                            + " is draining and takes no leaderships; choose another voter"));
+        } else if (request.isOptional()
+                && !raft.responsiveVoters(nowNs - handle.config().electionTimeoutMs() * 1_000_000L)
+                        .contains(request.target())) {
+            services.fail(
+                    request, new FlotillaException.Busy(key + " replica " + request.target() + " is not responsive"));
         } else if (transfer != null) {
             services.fail(request, new FlotillaException.Busy("a leadership transfer of " + key + " is in progress"));
         } else {
@@ -154,6 +180,10 @@ final class PendingRequests {
         if (!proposals.waiting().isEmpty()) {
             placeProposals(nowNs);
         }
+        if (indexedReads.count() > 0) {
+            serveReads();
+            any = true;
+        }
         if (!changes.isEmpty()) {
             changes.advance(nowNs);
             any = true;
@@ -163,7 +193,11 @@ final class PendingRequests {
 
     private void placeProposals(long nowNs) {
         if (raft.role() == RoleKind.LEADER) {
-            batcher.append(raft, proposals, replica.groupUid(), nowNs);
+            if (mayHaveCalls) {
+                mayHaveCalls = false;
+                takeCalls();
+            }
+            batcher.append(raft, proposals, replica.groupUid(), nowNs, services.metrics());
             return;
         }
         long leader = knownLeader();
@@ -181,6 +215,29 @@ final class PendingRequests {
         }
     }
 
+    /** Removes the waiting proposals that must not enter the log, and serves or refuses them. */
+    private void takeCalls() {
+        boolean sessions = raft.membership().features().supports(GroupFeatures.SESSIONS);
+        List<Proposal> taken = new ArrayList<>(0);
+        proposals
+                .waiting()
+                .removeIf(proposal ->
+                        (proposal.kind() == GroupCall.KIND || (proposal.kind() == EntryKind.SESSION && !sessions))
+                                && taken.add(proposal));
+        for (Proposal proposal : taken) {
+            if (proposal.kind() == GroupCall.KIND) {
+                var unused = proposal.whenComplete((result, cause) -> release(proposal));
+                services.serve(proposal);
+            } else {
+                release(proposal);
+                services.fail(
+                        proposal,
+                        new FlotillaException.SessionExpired(
+                                Outcome.UNKNOWN, "group " + key.groupId() + " has no sessions; open a new one"));
+            }
+        }
+    }
+
     /** The leader, if it is known where it is: one that a membership has removed leads until that is committed, and nobody else tells of it. 0 for none. */
     private long knownLeader() {
         return replica.hostOf(raft.leaderId()).isEmpty() ? 0 : raft.leaderId();
@@ -188,6 +245,14 @@ final class PendingRequests {
 
     /** The protocol has answered reads, or a transfer. */
     void onUpdate(Update update) {
+        if (update.leadershipChanged || (update.write != null && raft.role() != RoleKind.LEADER)) {
+            for (ProposalBatch lost = proposals.takeOverwritten(raft);
+                    lost != null;
+                    lost = proposals.takeOverwritten(raft)) {
+                handle.release(lost.payloadBytes());
+                failAppended(lost, leadershipLost());
+            }
+        }
         for (int i = 0; i < update.reads.size(); i++) {
             Update.ReadReady ready = update.reads.get(i);
             reads.onIndex(ready.readId(), ready.index());
@@ -206,7 +271,11 @@ final class PendingRequests {
 
     /** Serves the reads whose index is applied. */
     void serveReads() {
-        List<ReadRequest> ready = reads.take(feed.appliedIndex());
+        serve(reads.take(feed.appliedIndex()));
+        serve(indexedReads.take(feed.appliedIndex()));
+    }
+
+    private void serve(List<ReadRequest> ready) {
         if (!ready.isEmpty()) {
             lookup(new LookupTask(handle, ready, services.completions()));
         }
@@ -267,6 +336,11 @@ final class PendingRequests {
     /** The group has removed the replica. */
     void onRemoved() {
         changes.onRemoved();
+        // These were never appended, so they can be routed to the remaining members.
+        for (Proposal proposal : proposals.takeWaiting()) {
+            release(proposal);
+            services.fail(proposal, new FlotillaException.NoLeader(key.groupId()));
+        }
     }
 
     // ---- failure ----------------------------------------------------------------------------------------------------
@@ -288,6 +362,7 @@ final class PendingRequests {
         lookups.removeIf(LookupTask::isDone);
         lookups.forEach(lookup -> lookup.collectLate(nowNs, lateReads));
         reads.expire(nowNs, lateReads);
+        indexedReads.expire(nowNs, lateReads);
         if (!lateReads.isEmpty()) {
             failReads(lateReads, late(Outcome.NOT_APPLIED));
         }
@@ -313,10 +388,19 @@ final class PendingRequests {
         }
     }
 
-    /** The replica leads no more: nobody here learns what becomes of the entries that it appended. */
-    void onLeadershipLost() {
-        failAllAppended(new FlotillaException.LeadershipLost(
-                Outcome.UNKNOWN, key + " lost leadership before the result was known (term " + raft.term() + ")"));
+    /**
+     * The replica has stepped down. After a transfer the new leader has all appended entries, so their callers keep waiting
+     * and are answered when this replica applies them. Any that are overwritten after all fail in {@link #onUpdate}.
+     */
+    void onLeadershipLost(boolean transferred) {
+        if (!transferred) {
+            failAllAppended(leadershipLost());
+        }
+    }
+
+    private FlotillaException leadershipLost() {
+        return new FlotillaException.LeadershipLost(
+                Outcome.UNKNOWN, key + " lost leadership before the result was known (term " + raft.term() + ")");
     }
 
     /** The replica takes no part any more: every caller is told why. */
@@ -329,6 +413,7 @@ final class PendingRequests {
         List<Request> all = new ArrayList<>(awaitingReady);
         awaitingReady.clear();
         all.addAll(reads.takeAll());
+        all.addAll(indexedReads.take(Long.MAX_VALUE));
         all.addAll(changes.takeUnstarted());
         return all;
     }
@@ -341,6 +426,7 @@ final class PendingRequests {
         }
         failAllAppended(cause);
         failReads(reads.takeAll(), cause);
+        failReads(indexedReads.take(Long.MAX_VALUE), cause);
         feed.takeLookups().forEach(lookup -> abandon(lookup, cause));
         awaitingReady.forEach(request -> services.fail(request, cause));
         awaitingReady.clear();

@@ -1,11 +1,12 @@
 package io.flotilla.replica;
 
+import io.flotilla.HostMetrics;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.LocalInput;
 import io.flotilla.raft.RaftNode;
+import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayDeque;
@@ -36,12 +37,17 @@ public final class ProposalBatcher {
     }
 
     /** Appends what waits, as far as the leader takes it now; the rest stays. */
-    void append(RaftNode raft, PendingProposals pending, long groupUid, long nowNs) {
+    void append(RaftNode raft, PendingProposals pending, long groupUid, long nowNs, Measurements metrics) {
         ArrayDeque<Proposal> waiting = pending.waiting();
         while (pending.isWorthAppending() && raft.canPropose() && raft.uncommittedBlocks() < MAX_UNCOMMITTED_BLOCKS) {
             ProposalBatch batch = batchBlock(raft, waiting, nowNs);
             EntryBlock block = builder.build(batch.firstIndex(), batch.term(), groupUid);
             pending.onAppended(batch);
+            batch.setMeasuredNs(metrics.now());
+            metrics.record(
+                    HostMetrics.Sample.QUEUE_NS,
+                    batch.measuredNs() - batch.proposal(0).admittedNs());
+            metrics.record(HostMetrics.Sample.APPEND_ENTRIES, batch.count());
             raft.step(new LocalInput.Propose(block), nowNs);
         }
     }
@@ -53,13 +59,14 @@ public final class ProposalBatcher {
         while (true) {
             Proposal proposal = waiting.peekFirst();
             if (proposal == null
+                    || (!batched.isEmpty() && proposal.kind() != batched.get(0).kind())
                     || (!batched.isEmpty()
                             && builder.length() + proposal.payload().length + EntryBlock.ENTRY_HEADER_LENGTH
                                     > Limits.MAX_BLOCK_BYTES)) {
                 break;
             }
             waiting.removeFirst();
-            builder.add(EntryKind.COMMAND, proposal.payload());
+            builder.add(proposal.kind(), proposal.payload());
             batched.add(proposal);
             bytes += weight(proposal);
             earliest = Math.min(earliest, proposal.deadlineNs());

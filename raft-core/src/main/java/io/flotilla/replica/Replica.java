@@ -187,12 +187,20 @@ public final class Replica {
 
     /** A message from another replica. */
     public void onMessage(Message message, long nowNs) {
+        observeClock();
         raft.step(message, nowNs);
     }
 
     /** An input of the engine. */
     public void onInput(LocalInput input, long nowNs) {
+        observeClock();
         raft.step(input, nowNs);
+    }
+
+    private void observeClock() {
+        if (raft.usesLeases()) {
+            raft.observeClock(services.clockNs());
+        }
     }
 
     /** A proposal waits for the end of the turn. */
@@ -309,7 +317,7 @@ public final class Replica {
 
     private void carryOut(Update update) {
         if (update.leadershipChanged) {
-            onLeadership();
+            onLeadership(raft.isTransferring() || (update.transfer != null && update.transfer.success()));
         }
         if (update.memberships != null) {
             hosts = MemberHosts.of(update.memberships).knowing(hosts);
@@ -318,7 +326,13 @@ public final class Replica {
         for (int i = 0; i < update.messages.size(); i++) {
             Message message = update.messages.get(i);
             String host = hostOf(message.to());
-            if (!host.isEmpty()) {
+            if (message instanceof Message.Invite invite && raft.membership().isWitness(invite.to())) {
+                services.send(
+                        host,
+                        new HostRequest.WitnessInvite(
+                                0, key.groupId(), groupUid, 0, invite.from(), invite.to(), invite.store()));
+            } else if (!host.isEmpty()
+                    && !(message instanceof Message.Invite && !raft.membership().contains(message.to()))) {
                 services.send(host, message);
             }
         }
@@ -346,6 +360,18 @@ public final class Replica {
             takeOut("removed from its group", null);
             handle.publishRemoval();
             services.onRemoved(this);
+        } else if (raft.isDestroyed()) {
+            destroy();
+        }
+    }
+
+    /** The group was destroyed: fails all callers and deletes this replica, even a quarantined one. */
+    public void destroy() {
+        if (!handle.isRemoved()) {
+            failPending(new FlotillaException.GroupDestroyed(Outcome.UNKNOWN, key.groupId()));
+            takeOut("its group was destroyed", null);
+            handle.publishDestruction();
+            services.onRemoved(this);
         }
     }
 
@@ -369,10 +395,10 @@ public final class Replica {
         snapshots.onDamaged(snapshot);
     }
 
-    private void onLeadership() {
+    private void onLeadership(boolean transferred) {
         RoleKind role = raft.role();
         if (lastRole == RoleKind.LEADER && role != RoleKind.LEADER) {
-            requests.onLeadershipLost();
+            requests.onLeadershipLost(transferred);
         }
         lastRole = role;
         publish();
@@ -446,7 +472,8 @@ public final class Replica {
     /** Refreshes the words an operator sees. */
     public void publishStatus(long nowNs) {
         if (failure == null) {
-            String role = recovering ? "installing" : raft.role().name().toLowerCase(Locale.ROOT);
+            String active = handle.isWitness() ? "witness" : raft.role().name().toLowerCase(Locale.ROOT);
+            String role = recovering ? "installing" : active;
             String words = note;
             handle.publishRole(role, words != null ? words : raft.status(nowNs));
             handle.publishMatched(raft.matched());

@@ -4,10 +4,12 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.rsm.ReplicaMachine;
 import java.util.Collections;
@@ -24,6 +26,7 @@ public final class ReplicaHandle {
     private final GroupConfig config;
     private final long groupUid;
     private final int worker;
+    private final boolean witness;
     private final ReplicaMachine machine;
     private final MemoryBudget memory;
     private final ProposalLimit limit;
@@ -48,6 +51,9 @@ public final class ReplicaHandle {
     private volatile @Nullable SnapshotRecord snapshot;
 
     private volatile long fetchedBytes;
+    private volatile boolean destroyed;
+    private volatile StoredRecord.@Nullable SessionsRecord sessions;
+    private volatile @Nullable MembershipEntry committedMembership;
 
     /** @param worker number of the step worker that owns the replica */
     public ReplicaHandle(
@@ -60,6 +66,7 @@ public final class ReplicaHandle {
         this.config = config;
         this.groupUid = groupUid;
         this.worker = worker;
+        this.witness = membership.isWitness(config.replicaId());
         this.machine = machine;
         this.memory = memory;
         this.limit = new ProposalLimit(config.maxUncommittedBytes(), memory);
@@ -214,6 +221,44 @@ public final class ReplicaHandle {
     /** True if the group has removed the replica. */
     public boolean isRemoved() {
         return status.isRemoved();
+    }
+
+    void publishDestruction() {
+        destroyed = true;
+        publishRole(ReplicaStatus.REMOVED, "its group was destroyed");
+    }
+
+    /** Whether the replica was removed because its group was destroyed. */
+    public boolean isDestroyed() {
+        return destroyed;
+    }
+
+    /** Whether the replica was started as a witness. That never changes. */
+    public boolean isWitness() {
+        return witness;
+    }
+
+    /** The session checkpoint that this run of the replica wrote last; null if it wrote none. */
+    public StoredRecord.@Nullable SessionsRecord sessions() {
+        return sessions;
+    }
+
+    public void publishSessions(StoredRecord.SessionsRecord checkpoint) {
+        sessions = checkpoint;
+    }
+
+    /** The newest membership known to be committed; null until the replica is active. */
+    public @Nullable MembershipEntry committedMembership() {
+        return committedMembership;
+    }
+
+    void publishCommitted(MembershipEntry committed) {
+        committedMembership = committed;
+    }
+
+    /** The first index that is still in the log; 0 until the replica is active. */
+    public long firstIndex() {
+        return firstIndex;
     }
 
     /** What the replica is now, and how it stands in words. By the step worker alone. */

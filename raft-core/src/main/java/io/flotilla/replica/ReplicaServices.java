@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LogWrite;
@@ -10,6 +11,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
+import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
@@ -60,7 +62,7 @@ public interface ReplicaServices {
     boolean lacksFeature(String hostId, long feature);
 
     /** The log stores that this host has met. */
-    KnownStores stores();
+    KnownStores stores(Membership membership);
 
     /** A host that must be upgraded before {@code members} can become those of a group; null if there is none. */
     @Nullable
@@ -105,4 +107,21 @@ public interface ReplicaServices {
 
     /** Leader, term or role changed. */
     void onLeadership(Replica replica);
+
+    /** Adds a checkpoint of the session table to the current write batch. */
+    void recordSessions(ReplicaHandle handle, StoredRecord.SessionsRecord checkpoint);
+
+    /** The feature bits that a host is known to support; 0 if it has never connected. */
+    long featuresOf(String hostId);
+
+    /** Whether that host has asked not to be given leaderships. */
+    boolean isDraining(String hostId);
+
+    /** Runs the group call in {@code call} on this host, whose replica leads, and completes it. */
+    void serve(Proposal call);
+
+    /** Reads the real monotonic clock. */
+    long clockNs();
+
+    Measurements metrics();
 }

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.SnapshotHeld;
 import io.flotilla.codec.HostRequest.SnapshotWanted;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
@@ -7,6 +8,11 @@ import io.flotilla.model.Message.SnapshotOffer;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.rsm.WitnessMachine;
+import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.snapshot.SnapshotWriter;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +62,10 @@ final class SnapshotOffers {
         if (host.isEmpty() || services.isTakingOver(replica, host)) {
             return;
         }
+        if (raft.membership().isWitness(member)) {
+            sendWithoutState(host);
+            return;
+        }
         if (!services.mayOfferSnapshot(replica, host)) {
             offerOfAnother(member, host, nowNs);
             return;
@@ -78,6 +88,38 @@ final class SnapshotOffers {
                         offered.term(),
                         offered.length(),
                         offered.checksum()));
+    }
+
+    /** A witness needs only the commit index and the membership there, which fit in one message. */
+    private void sendWithoutState(String host) {
+        long index = raft.commitIndex();
+        long term = raft.termAt(index);
+        SnapshotHeader header = new SnapshotHeader(
+                key.groupId(),
+                replica.groupUid(),
+                index,
+                term,
+                0,
+                WitnessMachine.FACTORY.kind().code(),
+                raft.committedMembership());
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        try {
+            SnapshotWriter writer = new SnapshotWriter(file, header);
+            writer.finish();
+            services.send(
+                    host,
+                    new HostRequest.WitnessSnapshot(
+                            0,
+                            key.groupId(),
+                            replica.groupUid(),
+                            0,
+                            index,
+                            term,
+                            writer.checksum(),
+                            file.toByteArray()));
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot write a snapshot to memory", e);
+        }
     }
 
     /** The newest one here; null if the log does not go on from it, or it is damaged. */
@@ -107,7 +149,7 @@ final class SnapshotOffers {
     private void ask(long member) {
         List<Long> others = new ArrayList<>();
         raft.matched().forEach((id, index) -> {
-            if (id != member && id != key.replicaId() && isFollowedByLog(index)) {
+            if (id != member && !raft.membership().isWitness(id) && id != key.replicaId() && isFollowedByLog(index)) {
                 others.add(id);
             }
         });
@@ -125,7 +167,7 @@ final class SnapshotOffers {
 
     /** A leader asks which snapshot is here. */
     void onWanted(SnapshotWanted wanted, String fromHost) {
-        if (raft.leaderId() == 0 || !fromHost.equals(replica.hostOf(raft.leaderId()))) {
+        if (raft.leaderId() == 0 || replica.handle().isWitness() || !fromHost.equals(replica.hostOf(raft.leaderId()))) {
             return;
         }
         SnapshotRecord newest = usable();

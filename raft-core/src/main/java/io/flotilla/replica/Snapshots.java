@@ -221,7 +221,8 @@ final class Snapshots {
                 raft.termAt(index),
                 machine.commandIndex(),
                 machine.kind().code(),
-                membership);
+                membership,
+                machine.encodeSessions());
         SaveTask task = new SaveTask(
                 replica, header, services.snapshotStorage(), feed.appliedBytes(), new ArrayList<>(callers));
         callers.clear();

@@ -63,6 +63,7 @@ final class StatusPublisher {
         MembershipEntry committed = raft.membershipAt(raft.commitIndex());
         if (committed != null && committed.index() != toldMembership) {
             toldMembership = committed.index();
+            handle.publishCommitted(committed);
             services.onCommitted(committed.membership());
         }
     }

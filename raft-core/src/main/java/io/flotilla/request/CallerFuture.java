@@ -11,8 +11,39 @@ import org.jspecify.annotations.Nullable;
  * derived from it do the same.
  */
 public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<T> {
+    /** A completion callback that, unlike a dependent stage, allocates nothing. */
+    @FunctionalInterface
+    public interface Observer<T extends @Nullable Object> {
+        void onDone(@Nullable T value, @Nullable Throwable cause);
+    }
+
     /** The engine has had its result; callers may settle their future themselves, which says nothing about the engine. */
     private boolean answered;
+
+    private @Nullable Observer<? super T> observer;
+
+    /** Sets the only observer. Call this before the future is shared with another thread. */
+    public final void observe(Observer<? super T> only) {
+        observer = only;
+    }
+
+    @Override
+    public final boolean complete(@Nullable T value) {
+        boolean first = super.complete(value);
+        if (first && observer != null) {
+            observer.onDone(value, null);
+        }
+        return first;
+    }
+
+    @Override
+    public final boolean completeExceptionally(Throwable cause) {
+        boolean first = super.completeExceptionally(cause);
+        if (first && observer != null) {
+            observer.onDone(null, cause);
+        }
+        return first;
+    }
 
     /**
      * What was asked for has happened, with this result. A caller who was told something else before, such as that the deadline has passed, does not hear of it.

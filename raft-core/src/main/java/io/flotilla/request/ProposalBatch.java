@@ -15,6 +15,8 @@ public final class ProposalBatch {
     private final long payloadBytes;
     private final long earliestDeadlineNs;
     private final long appendedNs;
+    /** The same instant by {@link Measurements#now}. Used by the step worker only. */
+    private long measuredNs;
 
     /** @param proposals the array is kept */
     public ProposalBatch(
@@ -77,5 +79,13 @@ public final class ProposalBatch {
     /** The entry at {@code index}, which must be in the batch, was applied. */
     public void complete(long index, long value, byte @Nullable [] data) {
         proposals[(int) (index - firstIndex)].answer(new ProposalResult(index, term, value, data));
+    }
+
+    public long measuredNs() {
+        return measuredNs;
+    }
+
+    public void setMeasuredNs(long nowNs) {
+        measuredNs = nowNs;
     }
 }

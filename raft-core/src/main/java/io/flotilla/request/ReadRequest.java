@@ -7,15 +7,31 @@ public final class ReadRequest extends TimedRequest<@Nullable Object> {
     /** A query that is answered with null instead of being passed to the state machine. */
     public static final Object BARRIER = new Object();
 
+    /** In place of an index: get one from a quorum. */
+    public static final long READ_INDEX = -1;
+    /** In place of an index: use the commit index while the leader lease is valid, otherwise {@link #READ_INDEX}. */
+    public static final long LEASE = -2;
+
     private final Object query;
+    private final long index;
 
     public ReadRequest(long groupId, Object query, long timeoutNs) {
+        this(groupId, query, READ_INDEX, timeoutNs);
+    }
+
+    public ReadRequest(long groupId, Object query, long index, long timeoutNs) {
         super(groupId, timeoutNs);
+        this.index = index;
         this.query = query;
     }
 
     /** What the state machine is asked. */
     public Object query() {
         return query;
+    }
+
+    /** The index that must be applied first, {@link #READ_INDEX} or {@link #LEASE}. */
+    public long index() {
+        return index;
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.rsm;
 
+import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryCursor;
 import io.flotilla.model.EntryKind;
@@ -29,6 +30,11 @@ final class BlockCommands implements CommandBatch, Command {
     private long lastCommandIndex;
     private boolean keepResults;
     private boolean inBlock;
+    /** Null unless the batch has session entries. */
+    private @Nullable SessionFilter sessions;
+    /** Bytes before the command in each entry of the current block. */
+    private int headerLength;
+
     private long[] values = NO_RESULTS;
     private byte @Nullable [] @Nullable [] data;
 
@@ -38,7 +44,8 @@ final class BlockCommands implements CommandBatch, Command {
      * @param keep whether anyone will ask for the results
      * @return the number of commands
      */
-    int wrap(List<EntryBlock> source, long from, long to, boolean keep) {
+    int wrap(List<EntryBlock> source, long from, long to, boolean keep, @Nullable SessionFilter filter) {
+        sessions = filter;
         blocks = source;
         low = from;
         high = to;
@@ -50,7 +57,16 @@ final class BlockCommands implements CommandBatch, Command {
         data = null;
         for (int i = 0; i < source.size(); i++) {
             EntryBlock block = source.get(i);
-            if (holdsCommands(block)) {
+            if (filter != null && block.kind() == EntryKind.SESSION) {
+                for (long index = Math.max(block.firstIndex(), from);
+                        index <= Math.min(block.lastIndex(), to - 1);
+                        index++) {
+                    if (filter.runs(index)) {
+                        count++;
+                        lastCommandIndex = index;
+                    }
+                }
+            } else if (holdsCommands(block)) {
                 long last = Math.min(block.lastIndex(), to - 1);
                 count += (int) (last - Math.max(block.firstIndex(), from) + 1);
                 lastCommandIndex = last;
@@ -99,7 +115,7 @@ final class BlockCommands implements CommandBatch, Command {
                 if (index >= high) {
                     return false;
                 }
-                if (index >= low) {
+                if (index >= low && (headerLength == 0 || (sessions != null && sessions.runs(index)))) {
                     return true;
                 }
             }
@@ -110,6 +126,7 @@ final class BlockCommands implements CommandBatch, Command {
             inBlock = holdsCommands(block);
             if (inBlock) {
                 cursor.wrap(block);
+                headerLength = block.kind() == EntryKind.SESSION ? SessionEntry.HEADER_LENGTH : 0;
             }
         }
     }
@@ -155,12 +172,12 @@ final class BlockCommands implements CommandBatch, Command {
 
     @Override
     public int offset() {
-        return cursor.payloadOffset();
+        return cursor.payloadOffset() + headerLength;
     }
 
     @Override
     public int length() {
-        return cursor.payloadLength();
+        return cursor.payloadLength() - headerLength;
     }
 
     private static boolean holdsCommands(EntryBlock block) {
@@ -169,6 +186,6 @@ final class BlockCommands implements CommandBatch, Command {
             throw new IllegalStateException(block + " holds entries of kind " + kind
                     + ", which this release does not support; upgrade to the leader's release");
         }
-        return kind == EntryKind.COMMAND;
+        return kind == EntryKind.COMMAND || kind == EntryKind.SESSION;
     }
 }

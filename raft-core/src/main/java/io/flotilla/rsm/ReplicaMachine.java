@@ -1,6 +1,10 @@
 package io.flotilla.rsm;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.ProposalResult;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryKind;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
@@ -22,6 +26,9 @@ public final class ReplicaMachine {
     /** Takes the results of a batch, in index order. */
     public interface Results {
         void onResult(long index, long value, byte @Nullable [] data);
+
+        /** A session command did not run: it has the {@code first} result of a duplicate, or else a {@code failure}. */
+        default void onSkipped(long index, @Nullable ProposalResult first, @Nullable FlotillaException failure) {}
     }
 
     /** Replaced when closed, so that later calls fail and the user's state can be garbage collected. */
@@ -33,6 +40,10 @@ public final class ReplicaMachine {
     private final CompletableFuture<@Nullable Void> released = new CompletableFuture<>();
     private final StateMachineKind kind;
     private final BlockCommands commands = new BlockCommands();
+    /** Null until the group uses sessions. */
+    private @Nullable SessionFilter sessions;
+
+    private boolean sessionsChanged;
     private volatile long appliedIndex;
     /** Of the last command that the machine was given: what it will answer when it is opened again. */
     private volatile long commandIndex;
@@ -93,7 +104,8 @@ public final class ReplicaMachine {
         if (low != appliedIndex + 1) {
             throw new IllegalStateException("asked to apply from " + low + " after " + appliedIndex);
         }
-        if (commands.wrap(blocks, low, high, results != null) > 0) {
+        SessionFilter filter = filterSessions(blocks, low, high);
+        if (commands.wrap(blocks, low, high, results != null || filter != null, filter) > 0) {
             busy = true;
             try {
                 machine.update(commands);
@@ -104,12 +116,47 @@ public final class ReplicaMachine {
             commandIndex = commands.lastIndex();
         }
         appliedIndex = high - 1;
-        if (results != null) {
+        if (filter != null) {
+            filter.finish(blocks, commands, results);
+        } else if (results != null) {
             for (long index = low; index < high; index++) {
                 results.onResult(index, commands.value(index), commands.data(index));
             }
         }
         commands.release();
+    }
+
+    private @Nullable SessionFilter filterSessions(List<EntryBlock> blocks, long low, long high) {
+        for (int i = 0; i < blocks.size(); i++) {
+            if (blocks.get(i).kind() == EntryKind.SESSION) {
+                if (sessions == null) {
+                    sessions = new SessionFilter(new SessionTable(new byte[0]));
+                }
+                sessionsChanged = true;
+                sessions.decide(blocks, low, high);
+                return sessions;
+            }
+        }
+        return null;
+    }
+
+    /** Sets the session table before the first apply. The entries from the applied index to {@code index} are not commands. */
+    public void restoreSessions(SessionTable table, long index) {
+        sessions = new SessionFilter(table);
+        sessionsChanged = true;
+        appliedIndex = index;
+    }
+
+    /** The encoded session table at the applied index. Call only while nothing is being applied. */
+    public byte[] encodeSessions() {
+        return sessions == null ? new byte[0] : sessions.table().encode();
+    }
+
+    /** Returns a checkpoint if the table has changed since the last one. Call only while all commands are synced. */
+    public StoredRecord.@Nullable SessionsRecord checkpointSessions() {
+        boolean changed = sessionsChanged;
+        sessionsChanged = false;
+        return changed ? new StoredRecord.SessionsRecord(appliedIndex, commandIndex, encodeSessions()) : null;
     }
 
     /** Whether {@link #apply} might have to wait now for what the user's machine waits for. */

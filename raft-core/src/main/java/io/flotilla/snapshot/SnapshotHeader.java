@@ -5,6 +5,8 @@ import io.flotilla.codec.MembershipCodec;
 import io.flotilla.model.MembershipEntry;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a snapshot is of.
@@ -16,7 +18,9 @@ import java.nio.ByteOrder;
  * @param commandIndex last command that the state holds; entries behind it were none
  * @param kindCode kind of the state machine, as recorded with the group
  * @param membership in force at {@code index}, never a later one
+ * @param sessions the encoded session table at {@code index}; read only
  */
+@SuppressWarnings("ArrayRecordComponent") // equality by content is defined below
 public record SnapshotHeader(
         long groupId,
         long groupUid,
@@ -24,8 +28,37 @@ public record SnapshotHeader(
         long term,
         long commandIndex,
         int kindCode,
-        MembershipEntry membership) {
+        MembershipEntry membership,
+        byte[] sessions) {
     private static final int FIXED_LENGTH = 7 * Long.BYTES + 3 * Integer.BYTES;
+
+    /** Creates a header without sessions. */
+    public SnapshotHeader(
+            long groupId,
+            long groupUid,
+            long index,
+            long term,
+            long commandIndex,
+            int kindCode,
+            MembershipEntry membership) {
+        this(groupId, groupUid, index, term, commandIndex, kindCode, membership, new byte[0]);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof SnapshotHeader that && Arrays.equals(encode(), that.encode());
+    }
+
+    @Override
+    public int hashCode() {
+        return Arrays.hashCode(encode());
+    }
+
+    @Override
+    public String toString() {
+        return "group " + groupId + " (uid " + Long.toHexString(groupUid) + "), index " + index + ", term " + term
+                + ", state machine kind " + kindCode;
+    }
 
     /**
      * The bytes:
@@ -33,12 +66,12 @@ public record SnapshotHeader(
      * <pre>
      * i64 groupId, i64 groupUid, i64 index, i64 term, i64 commandIndex, i32 kind,
      * i64 membershipIndex, i64 membershipTerm, i32 length, membership,
-     * i32 length of the sessions (0 in this version)
+     * i32 length, session table (empty unless the group uses sessions)
      * </pre>
      */
     byte[] encode() {
         byte[] members = MembershipCodec.encode(membership.membership());
-        return ByteBuffer.allocate(FIXED_LENGTH + members.length)
+        return ByteBuffer.allocate(FIXED_LENGTH + members.length + sessions.length)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .putLong(groupId)
                 .putLong(groupUid)
@@ -50,7 +83,8 @@ public record SnapshotHeader(
                 .putLong(membership.term())
                 .putInt(members.length)
                 .put(members)
-                .putInt(0)
+                .putInt(sessions.length)
+                .put(sessions)
                 .array();
     }
 
@@ -70,7 +104,7 @@ public record SnapshotHeader(
         long membershipIndex = in.getLong();
         long membershipTerm = in.getLong();
         int length = in.getInt();
-        if (length < 0 || length != bytes.length - FIXED_LENGTH) {
+        if (length < 0 || length > bytes.length - FIXED_LENGTH) {
             throw new CorruptSnapshotException(
                     "the membership must have " + (bytes.length - FIXED_LENGTH) + " bytes, found " + length);
         }
@@ -78,14 +112,22 @@ public record SnapshotHeader(
         in.get(members);
         int sessions = in.getInt();
         boolean ordered = commandIndex >= 0 && commandIndex <= index && membershipIndex <= index;
-        if (index < 1 || term < 1 || !ordered || sessions != 0) {
+        if (index < 1 || term < 1 || !ordered || sessions != in.remaining()) {
             throw new CorruptSnapshotException("index " + index + " t" + term + ", last command " + commandIndex
                     + ", membership of " + membershipIndex + ", sessions " + sessions + " are inconsistent");
         }
         try {
             MembershipEntry entry =
                     new MembershipEntry(membershipIndex, membershipTerm, MembershipCodec.decode(members));
-            return new SnapshotHeader(groupId, groupUid, index, term, commandIndex, kind, entry);
+            return new SnapshotHeader(
+                    groupId,
+                    groupUid,
+                    index,
+                    term,
+                    commandIndex,
+                    kind,
+                    entry,
+                    Arrays.copyOfRange(bytes, in.position(), bytes.length));
         } catch (CorruptRecordException e) {
             throw new CorruptSnapshotException(String.valueOf(e.getMessage()));
         }

@@ -128,9 +128,9 @@ class InboundDispatcherTest {
         accept(of(1, "sim", "h2", 5, max), null, null);
         assertRefused(of(1, "sim", "h2", 6, max), null, null, Reason.STORE_INCARNATION);
         accept(of(1, "sim", "h3", 7, max), null, null);
-        assertThat(engine.wipedHosts()).singleElement().asString().contains("host h2 is refused");
+        assertThat(engine.refusedHosts().messages()).singleElement().asString().contains("host h2 is refused");
         accept(of(1, "sim", "h2", 5, max), null, null);
-        assertThat(engine.wipedHosts()).isEmpty();
+        assertThat(engine.refusedHosts().messages()).isEmpty();
     }
 
     @Test

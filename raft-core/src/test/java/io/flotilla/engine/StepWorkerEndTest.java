@@ -149,10 +149,10 @@ class StepWorkerEndTest {
         worker.close(ActiveReplicas.stopped("this test"));
         CompletableFuture<@Nullable InitialState> stopped = new CompletableFuture<>();
         CompletableFuture<@Nullable Void> saved = new CompletableFuture<>();
-        CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
+        CompletableFuture<List<Long>> drained = new CompletableFuture<>();
         worker.order(new Control.Stop(7, stopped));
         worker.order(new Control.Save(new WriteBatch.RecordWrite("key", null), saved));
-        worker.order(new Control.Drain(drained));
+        worker.order(new Control.Drain(1, drained));
         assertThat(stopped).isCompletedExceptionally();
         assertThat(saved).isCompletedExceptionally();
         assertThat(drained).as("nothing is led any more").isCompleted();

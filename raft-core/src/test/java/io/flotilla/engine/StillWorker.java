@@ -3,6 +3,7 @@ package io.flotilla.engine;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
@@ -14,12 +15,14 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.MemoryBudget;
 import io.flotilla.replica.ProposalLimit;
+import io.flotilla.request.Measurements;
 import io.flotilla.spi.Clock;
 import io.flotilla.testkit.CapturedTransport;
 import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.SeededRandom;
 import io.flotilla.testkit.SnapshotDisk;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.TreeMap;
 
 /** A step worker that nobody runs yet. */
@@ -30,7 +33,11 @@ final class StillWorker {
         Clock clock = () -> 1;
         SeededRandom random = new SeededRandom(1);
         LogWriter writer = new LogWriter(
-                new InMemoryDisk().factory().open(Path.of("in-memory")), clock, event -> {}, LogWriter.Companion.NONE);
+                new InMemoryDisk().factory().open(Path.of("in-memory")),
+                clock,
+                event -> {},
+                LogWriter.Companion.NONE,
+                Measurements.OFF);
         ApplyPool pool = new ApplyPool("apply", 1, Long.MAX_VALUE, clock);
         return new StepWorker(
                 0,
@@ -52,6 +59,8 @@ final class StillWorker {
                         new PeerIncarnations("h1", 1),
                         outbound -> {},
                         GroupEvents.NONE,
-                        new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>())));
+                        new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>()),
+                        new DestroyedGroups(Map.of()),
+                        Measurements.OFF));
     }
 }

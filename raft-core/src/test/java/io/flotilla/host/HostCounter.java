@@ -15,11 +15,12 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The state machines of one host, which count commands: of any kind, on a disk that outlives them, with a snapshot as large as a test wants, and with the trouble that it makes. */
-final class HostCounter {
+public final class HostCounter {
     /** What a machine does first. */
     @FunctionalInterface
     interface First {
@@ -30,6 +31,7 @@ final class HostCounter {
 
     private final StateMachineKind kind;
     private final int padding;
+    private volatile boolean writeThrough;
     volatile First beforeSave = NOTHING;
     volatile First beforeRecovery = NOTHING;
     volatile Runnable beforeClose = () -> {};
@@ -42,12 +44,12 @@ final class HostCounter {
     private final AtomicInteger recoveries = new AtomicInteger();
 
     /** @param padding bytes that each snapshot has beside the count */
-    HostCounter(StateMachineKind kind, int padding) {
+    public HostCounter(StateMachineKind kind, int padding) {
         this.kind = kind;
         this.padding = padding;
     }
 
-    StateMachineFactory factory() {
+    public StateMachineFactory factory() {
         return switch (kind) {
             case IN_MEMORY -> StateMachineFactory.inMemory((group, replica) -> new Machine());
             case CONCURRENT -> StateMachineFactory.concurrent((group, replica) -> new Machine());
@@ -56,7 +58,7 @@ final class HostCounter {
     }
 
     /** Machines that were made and not closed. */
-    int open() {
+    public int open() {
         return open.get();
     }
 
@@ -68,6 +70,11 @@ final class HostCounter {
     /** What a crash may leave on disk of a recovery that it has ended. */
     void tear() {
         synced = new long[] {-5, 1_000_000};
+    }
+
+    /** From now on every update is durable at once, so that the state is ahead of its last sync after a crash. */
+    public void writeThrough() {
+        writeThrough = true;
     }
 
     /** How often a machine has recovered from a snapshot. */
@@ -90,6 +97,9 @@ final class HostCounter {
         @Override
         public Result update(Command command) {
             state = new long[] {state[0] + 1, command.index()};
+            if (writeThrough) {
+                synced = state;
+            }
             return Result.of(state[0]);
         }
 
@@ -103,7 +113,12 @@ final class HostCounter {
         @Override
         public Object lookup(Object query) throws Exception {
             beforeLookup.run();
-            return state[0];
+            // A query in bytes gives the size of the answer, which starts with the count.
+            return query instanceof byte[] size
+                    ? ByteBuffer.allocate(ByteBuffer.wrap(size).getInt())
+                            .putLong(state[0])
+                            .array()
+                    : state[0];
         }
 
         @Override

@@ -21,12 +21,12 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** A host without an engine. It has the features of release a3cde04 and sends the requests that a test gives it. */
-final class ScriptedPeer implements TransportListener {
+public final class ScriptedPeer implements TransportListener {
     private final Stage stage;
     private final String name;
     private final Transport transport;
 
-    ScriptedPeer(Stage stage, String name) throws TransportException {
+    public ScriptedPeer(Stage stage, String name) throws TransportException {
         this.stage = stage;
         this.name = name;
         this.transport = stage.endOf(name);

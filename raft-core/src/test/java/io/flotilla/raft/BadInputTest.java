@@ -8,13 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.flotilla.chaos.DurableImage;
 import io.flotilla.chaos.ProtocolNode;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Message.Heartbeat;
 import io.flotilla.model.Message.PreVoteResponse;
 import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.TermRuns;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -129,23 +127,6 @@ class BadInputTest {
         node.step(new LocalInput.Compact(100));
         assertThat(node.raft().firstIndex()).isEqualTo(3);
         assertThat(node.writes().getFirst().compactTo()).isEqualTo(2);
-    }
-
-    @Test
-    void witnessIsNotStartedYet() {
-        Membership membership = new Membership(
-                new TreeMap<>(Map.of(2L, "b", 3L, "c")),
-                new TreeMap<>(),
-                new TreeMap<>(Map.of(1L, "a")),
-                new TreeSet<>());
-        assertThatExceptionOfType(ProtocolError.class)
-                .isThrownBy(() -> new RaftNode(
-                        Solo.config(true, true),
-                        new InitialState(HardState.EMPTY, new TermRuns(0, 0), 0, membership, 0),
-                        new io.flotilla.testkit.SeededRandom(1),
-                        RaftObserver.NONE,
-                        0))
-                .withMessageContaining("witness");
     }
 
     @Test

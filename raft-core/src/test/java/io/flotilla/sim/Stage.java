@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,7 @@ public final class Stage {
     private final TreeMap<String, Life> lives = new TreeMap<>();
     private SnapshotLimits snapshotLimits = SnapshotLimits.DEFAULT;
     private @Nullable HostListener listener;
+    private BiConsumer<String, NodeHostConfig.Builder> settings = (hostId, config) -> {};
     private long turns;
 
     /** Hosts {@code h1} to {@code hN}, none of them running. */
@@ -79,7 +81,7 @@ public final class Stage {
         SimAgents agents = new SimAgents(world, host);
         String listens = places.getOrDefault(hostId, addresses.getOrDefault(hostId, hostId + ":1"));
         Endpoint endpoint = new Endpoint(world, host, listens, true);
-        NodeHost node = NodeHost.open(NodeHostConfig.builder(
+        NodeHostConfig.Builder config = NodeHostConfig.builder(
                         deployment,
                         hostId,
                         Path.of("simulated", hostId),
@@ -94,8 +96,9 @@ public final class Stage {
                 .snapshotLimits(snapshotLimits)
                 .listener(listener)
                 .snapshotStorage(snapshots(diskOf).open())
-                .directoryGuard(directory -> () -> {})
-                .build());
+                .directoryGuard(directory -> () -> {});
+        settings.accept(hostId, config);
+        NodeHost node = NodeHost.open(config.build());
         lives.put(hostId, new Life(node, agents, endpoint));
         return node;
     }
@@ -118,6 +121,11 @@ public final class Stage {
     /** Told what changes on the hosts that are started from now on. */
     public void setListener(@Nullable HostListener told) {
         listener = told;
+    }
+
+    /** Adjusts the configuration of each host that is started from now on. */
+    public void configure(BiConsumer<String, NodeHostConfig.Builder> adjust) {
+        settings = adjust;
     }
 
     /** What a host keeps its snapshots on. */

@@ -34,6 +34,7 @@ enum Surface {
             List<Class<?>> roots = new ArrayList<>();
             roots.addAll(publicTypes(NodeHost.class, "io.flotilla"));
             roots.addAll(publicTypes(NodeHost.class, "io.flotilla.config"));
+            roots.addAll(publicTypes(NodeHost.class, "io.flotilla.client"));
             roots.addAll(publicTypes(NodeHost.class, "io.flotilla.spi"));
             roots.addAll(publicTypes(StateMachine.class, "io.flotilla.statemachine"));
             roots.addAll(publicTypes(LmdbLogDb.class, "io.flotilla.logdb"));

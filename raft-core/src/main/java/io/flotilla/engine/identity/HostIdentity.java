@@ -120,6 +120,10 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
                 StoredRecord.PinnedByRecord by =
                         decode(entry.getKey(), entry.getValue(), StoredRecord.PinnedByRecord.class);
                 pins.pinnedByDurable(by.hostId(), by.storeIncarnation());
+            } else if (entry.getKey().startsWith(RecordKeys.FEATURES_PREFIX)) {
+                StoredRecord.FeaturesRecord peer =
+                        decode(entry.getKey(), entry.getValue(), StoredRecord.FeaturesRecord.class);
+                pins.restoreFeatures(peer.hostId(), peer.features());
             }
         }
         return pins;

@@ -1,7 +1,9 @@
 package io.flotilla.engine.identity;
 
 import io.flotilla.codec.Handshake;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.KnownStores;
+import io.flotilla.model.Membership;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * with a different incarnation and is rejected. Thread safe.
  */
 public final class PeerIncarnations {
+
     /** hostId → store incarnation that is durably pinned. */
     private final Map<String, Long> pinned = new TreeMap<>();
     /** hostId → store incarnation whose pin is on its way to disk. */
@@ -28,8 +31,10 @@ public final class PeerIncarnations {
 
     /** Hosts of a release that knows neither changes of membership nor snapshots that are sent. */
     private final Set<String> older = new TreeSet<>();
-    /** The feature bits of each host's last handshake with this process. */
+    /** The feature bits of each host's last handshake, also from before a restart. */
     private final Map<String, Long> featuresByHost = new TreeMap<>();
+
+    private final PeerLoads loads = new PeerLoads();
 
     private volatile boolean allAreNew = true;
 
@@ -47,6 +52,7 @@ public final class PeerIncarnations {
     public synchronized void met(String hostId, long incarnation, long features) {
         boolean isNew = (features & Handshake.MEMBERSHIP_CHANGES) != 0;
         featuresByHost.put(hostId, features);
+        loads.forget(hostId);
         if (isNew ? older.remove(hostId) : older.add(hostId)) {
             allAreNew = older.isEmpty();
         }
@@ -98,7 +104,26 @@ public final class PeerIncarnations {
 
     /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
     public synchronized boolean lacksFeature(String hostId, long feature) {
-        return (featuresByHost.getOrDefault(hostId, feature) & feature) == 0;
+        return (featuresByHost.getOrDefault(hostId, feature) & feature) != feature;
+    }
+
+    /** The feature bits that a host is known to support; 0 if it has never connected. */
+    public synchronized long featuresOf(String hostId) {
+        return isOwn(hostId) ? GroupFeatures.known() : featuresByHost.getOrDefault(hostId, 0L);
+    }
+
+    synchronized void restoreFeatures(String hostId, long features) {
+        featuresByHost.put(hostId, features);
+    }
+
+    /** As {@link #stores}, without the hosts that lack the group's features. Those are never invited. */
+    public KnownStores storesFor(Membership membership) {
+        long required = membership.features().supported();
+        return required == 0 ? stores() : stores().without(host -> (featuresOf(host) & required) != required);
+    }
+
+    public PeerLoads loads() {
+        return loads;
     }
 
     /** The stores as they were met. */

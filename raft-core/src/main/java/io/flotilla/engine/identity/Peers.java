@@ -1,15 +1,16 @@
 package io.flotilla.engine.identity;
 
 import io.flotilla.model.KnownStores;
+import io.flotilla.model.Membership;
 import io.flotilla.spi.Transport;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What this host knows about other hosts: their stores, features, addresses and connections. Thread safe. */
 public record Peers(PeerIncarnations pins, AddressBook addresses, Transport transport) {
-    /** The store incarnation and address of every host that has completed a handshake. */
-    public KnownStores stores() {
-        return pins.stores().at(addresses.addresses());
+    /** The store incarnation and address of every host that has completed a handshake and has the group's features. */
+    public KnownStores stores(Membership membership) {
+        return pins.storesFor(membership).at(addresses.addresses());
     }
 
     /** Returns a connected host, or one of {@code members}, whose release lacks membership changes; null if none. */

@@ -12,6 +12,9 @@ public final class RecordKeys {
     private static final String REMOVED_PREFIX = "removed/";
     private static final String SNAPSHOT_PREFIX = "snapshot/";
     private static final String SETTINGS_PREFIX = "settings/";
+    static final String FEATURES_PREFIX = "features/";
+    static final String DESTROYED_PREFIX = "destroyed/";
+    private static final String CLEANUP_PREFIX = "cleanup/";
 
     private RecordKeys() {}
 
@@ -77,6 +80,31 @@ public final class RecordKeys {
                 membershipsKey(groupId),
                 snapshotKey(groupId),
                 quarantineKey(groupId),
-                settingsKey(groupId));
+                settingsKey(groupId),
+                sessionsKey(groupId));
+    }
+
+    /** Key of a replica's session checkpoint. */
+    public static String sessionsKey(long groupId) {
+        return "sessions/" + groupId;
+    }
+
+    /** Key of the feature bits of another host. */
+    public static String featuresKey(String hostId) {
+        return FEATURES_PREFIX + hostId;
+    }
+
+    /** Key of the tombstone of a destroyed group. */
+    public static String destroyedKey(long groupId) {
+        return DESTROYED_PREFIX + groupId;
+    }
+
+    /** Key of the reminder that the application has yet to delete the state of a deleted replica. */
+    public static String cleanupKey(long groupId) {
+        return CLEANUP_PREFIX + groupId;
+    }
+
+    public static boolean isCleanupKey(String key) {
+        return key.startsWith(CLEANUP_PREFIX);
     }
 }

@@ -11,6 +11,7 @@ import io.flotilla.engine.worker.Timers;
 import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.DelayRequest;
 import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
@@ -53,6 +54,9 @@ public final class DeferredRequests {
 
     private int count;
 
+    /** Pauses between retries. All have the same length, so the first ends first. */
+    private final ArrayDeque<DelayRequest> delays = new ArrayDeque<>();
+
     public DeferredRequests(
             Lifecycle lifecycle,
             ActiveReplicas groups,
@@ -67,7 +71,17 @@ public final class DeferredRequests {
     }
 
     public boolean isEmpty() {
-        return count == 0;
+        return count == 0 && delays.isEmpty();
+    }
+
+    /** Completes {@code delay} at its deadline. */
+    public void delay(DelayRequest delay) {
+        if (delays.size() < MAX_WAITING) {
+            delays.add(delay);
+        } else {
+            userCode.fail(
+                    delay, new FlotillaException.Busy(MAX_WAITING + " requests are waiting for a retry; back off"));
+        }
     }
 
     /** How many wait. */
@@ -79,6 +93,7 @@ public final class DeferredRequests {
     public boolean queue(Request request) {
         return count > 0
                 && waiting.containsKey(request.groupId())
+                && !(request instanceof ReadRequest read && read.index() >= 0)
                 && isPatient(request)
                 && keep(new Early(request, limits(request)));
     }
@@ -94,7 +109,9 @@ public final class DeferredRequests {
             return;
         }
         FlotillaException refusal;
-        if (fault != null) {
+        if (failed != null && failed.handle().isDestroyed()) {
+            refusal = new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, request.groupId());
+        } else if (fault != null) {
             refusal = new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED, "the replica of group " + request.groupId() + " is disabled: " + fault, null);
         } else if (start == null && failed == null && !lifecycle.isExpected(request.groupId())) {
@@ -164,6 +181,10 @@ public final class DeferredRequests {
 
     /** Looks again at those that wait: {@code place} gets them, unless their deadline has passed. */
     public void retry(long nowNs, Consumer<Request> place) {
+        while (!delays.isEmpty() && delays.getFirst().deadlineNs() - nowNs <= 0) {
+            DelayRequest due = delays.remove();
+            userCode.run(() -> due.answer(null));
+        }
         if (count == 0) {
             return;
         }
@@ -205,6 +226,8 @@ public final class DeferredRequests {
 
     /** No turn will come any more. */
     public void end(FlotillaException cause) {
+        delays.forEach(delay -> delay.completeExceptionally(cause));
+        delays.clear();
         takeAll().forEach(early -> early.request.future().completeExceptionally(cause));
     }
 }

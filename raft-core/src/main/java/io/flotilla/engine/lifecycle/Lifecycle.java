@@ -17,7 +17,6 @@ import io.flotilla.engine.worker.Invitation;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.raft.ProtocolError;
@@ -137,20 +136,24 @@ public final class Lifecycle {
         return expected.contains(groupId) || installs.isUnderWay(groupId);
     }
 
-    /** A message for a replica that is not here: it may be an invitation. */
-    public void onStranger(Message message, String fromHost, long fromStore) {
-        if (!expected.isEmpty()
-                && message instanceof Message.Invite invite
-                && host.pins().isOwn(invite.store())
+    /** A leader invites the store with incarnation {@code store} to run a replica. */
+    public void onInvitation(Invitation invitation, long store) {
+        long groupId = invitation.groupId();
+        boolean wanted = expected.contains(groupId) || (host.events().hasResolver() && groups.find(groupId) == null);
+        if (wanted
+                && host.pins().isOwn(store)
                 && fenced == null
-                && expected.contains(message.groupId())
-                && invited.add(message.groupId())) {
-            Invitation invitation = new Invitation(
-                    message.groupId(), message.groupUid(), message.to(), message.from(), fromHost, fromStore);
-            if (!host.transfers().recover(() -> host.events().onInvited(invitation))) {
-                invited.remove(message.groupId()); // the leader repeats its invitation
-            }
+                && invitation.replicaId() > 0
+                && invitation.leaderId() > 0
+                && invited.add(groupId)
+                && !host.transfers().recover(() -> host.events().onInvited(invitation))) {
+            invited.remove(groupId); // the leader repeats its invitation
         }
+    }
+
+    /** The host did not act on an invitation. */
+    public void onDeclined(long groupId) {
+        invited.remove(groupId);
     }
 
     // ---- start ------------------------------------------------------------------------------------------------------
@@ -211,7 +214,7 @@ public final class Lifecycle {
             handle.publishRole("failed", "failed: " + fenced);
             return;
         }
-        RaftNode raft = protocol(handle, start.start(), true);
+        RaftNode raft = protocol(handle, start.start(), !handle.isWitness());
         if (raft == null) {
             return;
         }
@@ -264,6 +267,7 @@ public final class Lifecycle {
         Membership now = replica.raft().membership();
         return !now.isJoint()
                 && now.voters().size() == 1
+                && now.witnesses().isEmpty()
                 && now.voters().containsKey(replica.key().replicaId());
     }
 

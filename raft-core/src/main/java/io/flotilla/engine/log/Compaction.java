@@ -39,7 +39,7 @@ public final class Compaction {
 
     /** Looks at every log. */
     public void run() {
-        groups.leaders().recordStores(pins.stores());
+        groups.leaders().recordStores(pins);
         boolean newRound = syncs.isEmpty();
         for (int i = 0; i < groups.count(); i++) {
             Replica replica = groups.get(i);

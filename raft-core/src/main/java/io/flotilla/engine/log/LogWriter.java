@@ -1,8 +1,10 @@
 package io.flotilla.engine.log;
 
+import io.flotilla.HostMetrics;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.engine.worker.WriteTask;
+import io.flotilla.request.Measurements;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
@@ -55,6 +57,7 @@ public final class LogWriter implements EngineAgent {
     private final Clock clock;
     private final Consumer<WorkerEvent> allWorkers;
     private final Companion companion;
+    private final Measurements metrics;
     /** Bounded by what the step workers keep under way: a fixed number of batches each. */
     private final ManyToOneConcurrentLinkedQueue<Entry> inbox = new ManyToOneConcurrentLinkedQueue<>();
 
@@ -68,7 +71,9 @@ public final class LogWriter implements EngineAgent {
     private AgentRunner.@Nullable Running running;
 
     /** @param allWorkers sends an event to every step worker */
-    public LogWriter(LogDb store, Clock clock, Consumer<WorkerEvent> allWorkers, Companion companion) {
+    public LogWriter(
+            LogDb store, Clock clock, Consumer<WorkerEvent> allWorkers, Companion companion, Measurements metrics) {
+        this.metrics = metrics;
         this.store = store;
         this.clock = clock;
         this.allWorkers = allWorkers;
@@ -131,6 +136,8 @@ public final class LogWriter implements EngineAgent {
             saving = false;
         }
         companion.onSaved();
+        metrics.since(HostMetrics.Sample.FSYNC_NS, savingSinceNs);
+        metrics.record(HostMetrics.Sample.FSYNC_WRITES, merged.writes().size());
         if (full) {
             full = false;
             retryAtNs = Long.MAX_VALUE;

@@ -14,6 +14,12 @@ public final class ForwardedFailure {
     private static final int UNAVAILABLE = 6;
     private static final int INVALID = 7;
     private static final int RESULT_UNAVAILABLE = 8;
+    private static final int SESSION_EXPIRED = 9;
+    private static final int UNSUPPORTED = 10;
+    private static final int DESTROYED = 11;
+    private static final int MEMBERSHIP_CHANGED = 12;
+    private static final int LOOKUP_FAILED = 13;
+    private static final int TOO_BIG = 14;
 
     private ForwardedFailure() {}
 
@@ -40,6 +46,18 @@ public final class ForwardedFailure {
             return UNAVAILABLE;
         } else if (failure instanceof FlotillaException.ResultUnavailable) {
             return RESULT_UNAVAILABLE;
+        } else if (failure instanceof FlotillaException.SessionExpired) {
+            return SESSION_EXPIRED;
+        } else if (failure instanceof FlotillaException.Unsupported) {
+            return UNSUPPORTED;
+        } else if (failure instanceof FlotillaException.GroupDestroyed) {
+            return DESTROYED;
+        } else if (failure instanceof FlotillaException.MembershipChanged) {
+            return MEMBERSHIP_CHANGED;
+        } else if (failure instanceof FlotillaException.LookupFailed) {
+            return LOOKUP_FAILED;
+        } else if (failure instanceof FlotillaException.PayloadTooBig) {
+            return TOO_BIG;
         }
         return INVALID;
     }
@@ -55,6 +73,12 @@ public final class ForwardedFailure {
             case STOPPED -> new FlotillaException.Stopped(outcome, message);
             case INVALID -> new FlotillaException.InvalidRequest(message);
             case RESULT_UNAVAILABLE -> new FlotillaException.ResultUnavailable(message);
+            case SESSION_EXPIRED -> new FlotillaException.SessionExpired(outcome, message);
+            case UNSUPPORTED -> new FlotillaException.Unsupported(message);
+            case DESTROYED -> new FlotillaException.GroupDestroyed(outcome, groupId);
+            case MEMBERSHIP_CHANGED -> new FlotillaException.MembershipChanged(outcome, message);
+            case LOOKUP_FAILED -> FlotillaException.LookupFailed.remote(message);
+            case TOO_BIG -> new FlotillaException.PayloadTooBig(message);
             default -> new FlotillaException.Unavailable(outcome, message, null);
         };
     }

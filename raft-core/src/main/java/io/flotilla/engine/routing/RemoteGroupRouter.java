@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.Routing;
 import io.flotilla.codec.HostMessage;
+import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.runtime.CallbackExecutor;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -59,6 +60,7 @@ public final class RemoteGroupRouter {
     }
 
     private final Peers peers;
+    private final DestroyedGroups destroyed;
     private final ProposalLimit limit;
     private final ActiveReplicas groups;
     private final Timers timers;
@@ -72,6 +74,7 @@ public final class RemoteGroupRouter {
     /** @param place gets proposals whose group has a replica here meanwhile */
     public RemoteGroupRouter(
             Peers peers,
+            DestroyedGroups destroyed,
             ProposalLimit limit,
             ActiveReplicas groups,
             Timers timers,
@@ -80,6 +83,7 @@ public final class RemoteGroupRouter {
             CallbackExecutor userCode,
             Consumer<Request> place) {
         this.peers = peers;
+        this.destroyed = destroyed;
         this.limit = limit;
         this.groups = groups;
         this.timers = timers;
@@ -113,7 +117,10 @@ public final class RemoteGroupRouter {
             handOver(proposal);
         } else if (search != null) {
             search.waiting.add(proposal);
-        } else if (at != null) {
+        } else if (destroyed.contains(groupId)) {
+            limit.release(ProposalBatcher.weight(proposal));
+            userCode.fail(proposal, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
+        } else if (at != null && !peers.pins().loads().isDraining(at.leaderHost, timers.nowNs())) {
             forwarding.send(proposal, at.leaderHost, at.groupUid, limit);
         } else {
             search = new Search(timers.nowNs());
@@ -139,12 +146,12 @@ public final class RemoteGroupRouter {
 
     /** Keeps a proposal that a host has refused since it does not lead the group, and that no longer counts; false if it does not wait. */
     public boolean holdBack(Request request, FlotillaException cause) {
+        known.remove(request.groupId()); // the leader may be cut off, stopped or gone
         if (!PendingForwards.foundNoLeader(request, cause)
                 || !(request instanceof Proposal proposal)
                 || localReplica(proposal.groupId()) != null) {
             return false;
         }
-        known.remove(proposal.groupId());
         if (proposal.routing() != Routing.FORWARD
                 || proposal.deadlineNs() - timers.nowNs() <= 0
                 || !limit.admit(ProposalBatcher.weight(proposal))) {
@@ -191,7 +198,7 @@ public final class RemoteGroupRouter {
                 known.clear();
             }
             known.put(at.groupId(), new Place(at.leaderHost(), at.groupUid()));
-            search.waiting.forEach(this::propose);
+            search.waiting.forEach(proposal -> forwarding.send(proposal, at.leaderHost(), at.groupUid(), limit));
         } else {
             endRound(at.groupId(), search);
         }
@@ -287,6 +294,15 @@ public final class RemoteGroupRouter {
             if (entry.getValue().silent.remove(hostId)) {
                 endRound(entry.getKey(), entry.getValue());
             }
+        }
+    }
+
+    /** A host reports that the group was destroyed. */
+    public void onDestroyed(long groupId) {
+        known.remove(groupId);
+        Search search = searches.get(groupId);
+        if (search != null) {
+            end(groupId, search, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
         }
     }
 

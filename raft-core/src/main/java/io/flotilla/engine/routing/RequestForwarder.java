@@ -3,9 +3,11 @@ package io.flotilla.engine.routing;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.Routing;
+import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.RequestCodec;
+import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.runtime.CallbackExecutor;
@@ -14,6 +16,7 @@ import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.model.EntryKind;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
 import io.flotilla.replica.MembershipTargets;
@@ -21,11 +24,13 @@ import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Measurements;
 import io.flotilla.request.PartRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.agrona.collections.LongArrayList;
@@ -48,9 +53,14 @@ public final class RequestForwarder {
     private final CallbackExecutor userCode;
     private final PendingForwards forwards;
     private final Peers peers;
+    private final Measurements metrics;
     private final ChunkHandler chunks;
     private final Consumer<Request> place;
     private final BiPredicate<Request, FlotillaException> holdBack;
+    /** Proposals of other hosts that have no response yet. */
+    private final AtomicInteger serving = new AtomicInteger();
+
+    private long received;
 
     /**
      * @param place gets the requests of other hosts
@@ -64,6 +74,7 @@ public final class RequestForwarder {
             CallbackExecutor userCode,
             PendingForwards forwards,
             Peers peers,
+            Measurements metrics,
             ChunkHandler chunks,
             Consumer<Request> place,
             BiPredicate<Request, FlotillaException> holdBack) {
@@ -74,6 +85,7 @@ public final class RequestForwarder {
         this.userCode = userCode;
         this.forwards = forwards;
         this.peers = peers;
+        this.metrics = metrics;
         this.chunks = chunks;
         this.place = place;
         this.holdBack = holdBack;
@@ -88,11 +100,24 @@ public final class RequestForwarder {
 
     /** As {@link #send(Proposal, String, ReplicaHandle)}, whether there is a replica here or not. */
     public void send(Proposal proposal, String leaderHost, long groupUid, ProposalLimit origin) {
+        if (proposal.kind() != EntryKind.COMMAND && peers.pins().lacksFeature(leaderHost, Handshake.CALLS)) {
+            origin.release(ProposalBatcher.weight(proposal));
+            fail(
+                    proposal,
+                    new FlotillaException.Unsupported("host " + leaderHost + ", the leader of group "
+                            + proposal.groupId() + ", runs a release without this call; upgrade it first"));
+            return;
+        }
         long requestId = forwards.add(leaderHost, proposal, origin);
         outbound.send(
                 leaderHost,
                 new HostRequest.Propose(
-                        requestId, proposal.groupId(), groupUid, timeoutMs(proposal), proposal.payload()));
+                        requestId,
+                        proposal.groupId(),
+                        groupUid,
+                        timeoutMs(proposal),
+                        proposal.payload(),
+                        proposal.kind()));
     }
 
     public void send(TransferRequest transfer, String leaderHost, ReplicaHandle origin) {
@@ -166,6 +191,16 @@ public final class RequestForwarder {
         return forwards.count();
     }
 
+    /** Whether a proposal of another host is waiting for its response. */
+    public boolean isServing() {
+        return serving.get() > 0;
+    }
+
+    /** The number of proposals received from other hosts so far. */
+    public long received() {
+        return received;
+    }
+
     /** No turn will come any more. */
     public void end(FlotillaException cause) {
         forwards.takeAll().forEach(request -> request.future().completeExceptionally(cause));
@@ -196,7 +231,7 @@ public final class RequestForwarder {
     }
 
     private void accept(HostRequest.Reconfigure change, Replica replica) {
-        KnownStores stores = peers.stores();
+        KnownStores stores = peers.stores(replica.raft().membership());
         if ((!change.isConditional() || change.expectedIndex() == replica.raft().membershipIndex())
                 && peers.olderHost(change.target().keySet()) == null
                 && MembershipTargets.problem(replica.raft().membership(), change.target(), stores) == null) {
@@ -205,8 +240,17 @@ public final class RequestForwarder {
     }
 
     private void accept(HostRequest.Propose propose, String fromHost, ReplicaHandle handle) {
-        Proposal proposal = new Proposal(propose.groupId(), propose.payload(), timeoutNs(propose), Routing.LOCAL_ONLY);
+        Proposal proposal = new Proposal(
+                propose.groupId(),
+                propose.kind(),
+                propose.payload(),
+                timeoutNs(propose),
+                Routing.LOCAL_ONLY,
+                metrics.now());
+        received++;
+        serving.incrementAndGet();
         var unused = proposal.whenComplete((result, cause) -> {
+            serving.decrementAndGet();
             if (cause != null) {
                 refuse(propose, fromHost, cause);
             } else if (result.data() != null && result.data().length > RequestCodec.MAX_RESULT_BYTES) {
@@ -224,7 +268,8 @@ public final class RequestForwarder {
                                 propose.requestId(), result.index(), result.term(), result.value(), result.data()));
             }
         });
-        if (propose.payload().length > Limits.MAX_PAYLOAD_BYTES) {
+        int headerLength = propose.kind() == EntryKind.COMMAND ? 0 : SessionEntry.HEADER_LENGTH;
+        if (propose.payload().length > Limits.MAX_PAYLOAD_BYTES + headerLength) {
             proposal.completeExceptionally(
                     new FlotillaException.PayloadTooBig(propose.payload().length, Limits.MAX_PAYLOAD_BYTES));
         } else if (handle.admit(ProposalBatcher.weight(proposal))) {

@@ -2,8 +2,11 @@ package io.flotilla.engine.runtime;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.replica.Completions;
+import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Request;
 import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs tasks that may call user code, such as completing futures, on the configured executor or the apply threads. They
@@ -61,5 +64,18 @@ public final class CallbackExecutor {
     public void abandon(FlotillaException cause) {
         waiting.forEach(work -> ApplyPool.abandon(work, cause));
         waiting.clear();
+    }
+
+    /** Returns a future that follows {@code done}, which the owning worker has yet to complete. Any thread. */
+    public <T extends @Nullable Object> CompletableFuture<T> relay(CompletableFuture<T> done) {
+        CompletableFuture<T> result = new CallerFuture<>();
+        var unused = done.whenComplete((value, cause) -> {
+            if (cause != null) {
+                result.completeExceptionally(cause);
+            } else {
+                run(() -> result.complete(value));
+            }
+        });
+        return result;
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.engine.snapshot;
 
+import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.routing.RequestForwarder;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -16,6 +17,7 @@ import io.flotilla.snapshot.SnapshotHeader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,6 +63,33 @@ public final class SnapshotFetcher {
 
     /** Begins to fetch, or goes on, unless that is under way, or as many are as may be: the offer comes again. */
     public void begin(Replica replica, SnapshotOffer offer, String fromHost) {
+        if (!replica.handle().isWitness()) {
+            begin(replica, offer, fromHost, this::askForNext);
+        }
+    }
+
+    /** Installs a snapshot without state that the leader has sent to a witness. */
+    public void onWitnessSnapshot(HostRequest.WitnessSnapshot sent, String fromHost) {
+        Replica replica = groups.find(sent.groupId(), sent.groupUid());
+        if (replica != null
+                && replica.handle().isWitness()
+                && fromHost.equals(replica.handle().leader().hostId())
+                && replica.raft().lacks(sent.index(), sent.term())) {
+            SnapshotOffer offer = new SnapshotOffer(
+                    sent.groupId(),
+                    sent.groupUid(),
+                    replica.raft().leaderId(),
+                    replica.key().replicaId(),
+                    replica.raft().term(),
+                    sent.index(),
+                    sent.term(),
+                    sent.file().length,
+                    sent.checksum());
+            begin(replica, offer, fromHost, download -> transfers.run(() -> store(download, sent.file())));
+        }
+    }
+
+    private void begin(Replica replica, SnapshotOffer offer, String fromHost, Consumer<Download> fetch) {
         Download known = byGroup.get(offer.groupId());
         if (!groups.isHere(replica)
                 || replica.isRecovering()
@@ -70,7 +99,7 @@ public final class SnapshotFetcher {
         }
         if (known != null && known.isContinuedBy(replica, offer)) {
             known.resume(offer, fromHost);
-            askForNext(known);
+            fetch.accept(known);
             return;
         }
         String name = offer.groupId() + "-" + replica.key().replicaId() + "-" + offer.index() + "-"
@@ -88,7 +117,7 @@ public final class SnapshotFetcher {
                 offer.length(),
                 offer.index(),
                 fromHost);
-        askForNext(download);
+        fetch.accept(download);
     }
 
     private void askForNext(Download download) {

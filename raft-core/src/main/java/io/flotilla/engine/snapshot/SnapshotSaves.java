@@ -40,6 +40,9 @@ public final class SnapshotSaves {
     /** Replicas that wait for a thread. */
     private final ArrayDeque<Replica> waiting = new ArrayDeque<>(1);
 
+    /** Files that wait for a thread to delete them. */
+    private final ArrayDeque<String> obsoleteFiles = new ArrayDeque<>(1);
+
     public SnapshotSaves(
             SaveThreads saveThreads,
             SnapshotStorage snapshotStorage,
@@ -124,10 +127,15 @@ public final class SnapshotSaves {
         deleteThen(obsolete, work::leaveThread);
     }
 
-    /** Deletes a snapshot that no record names any more; if all threads are busy, the next start does it. */
+    /** Deletes a snapshot file that no record names any more, as soon as a thread is free. */
     public void delete(String obsolete) {
-        if (saveThreads.take()) {
-            deleteThen(obsolete, saveThreads::give);
+        obsoleteFiles.add(obsolete);
+        deleteNext();
+    }
+
+    private void deleteNext() {
+        if (!obsoleteFiles.isEmpty() && saveThreads.take()) {
+            deleteThen(obsoleteFiles.remove(), saveThreads::give);
         }
     }
 
@@ -148,6 +156,7 @@ public final class SnapshotSaves {
 
     /** A thread may be free: the first that waits and has nothing else under way tries to take it; others try again by themselves. */
     public void onRoom() {
+        deleteNext();
         for (Replica replica = waiting.poll(); replica != null; replica = waiting.poll()) {
             replica.listAsSaver(false);
             if (groups.isHere(replica) && replica.failure() == null) {

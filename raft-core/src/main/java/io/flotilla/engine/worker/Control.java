@@ -1,5 +1,7 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.codec.StoredRecord.RemovedRecord;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.LogWrite;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
@@ -38,6 +40,16 @@ public sealed interface Control {
     /** Make a small record durable; {@code durable} is completed on the step worker when it is. */
     record Save(WriteBatch.RecordWrite write, CompletableFuture<@Nullable Void> durable) implements Control {}
 
-    /** Hand every leadership to somebody else; {@code done} when nothing is led here or nobody can take it. */
-    record Drain(CompletableFuture<@Nullable Void> done) implements Control {}
+    /** Starts to drain. {@code done} gets the groups that no other voter can take over, or that are left at the timeout. */
+    record Drain(long timeoutNs, CompletableFuture<List<Long>> done) implements Control {}
+
+    /** Ends a drain. */
+    record Undrain() implements Control {}
+
+    /** The host did not act on an invitation, so the next one is reported again. */
+    record Declined(long groupId) implements Control {}
+
+    /** Deletes a stopped replica, and its snapshot file unless that is null. */
+    record Delete(RemovedRecord replica, @Nullable SnapshotRecord snapshot, CompletableFuture<@Nullable Void> done)
+            implements Control {}
 }

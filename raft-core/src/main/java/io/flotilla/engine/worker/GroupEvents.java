@@ -1,8 +1,12 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.ProposalResult;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Proposal;
+import java.util.concurrent.CompletableFuture;
 
 /** Group events that require the host to start or stop a replica. Called on the threads that run user code. */
 public interface GroupEvents {
@@ -32,4 +36,14 @@ public interface GroupEvents {
 
     /** The group has removed its replica here; its log is gone, and a note of that is durable. */
     void onRemoved(ReplicaKey key);
+
+    /** Whether the application has a resolver, which is offered every invitation and deletes the state of replicas. */
+    default boolean hasResolver() {
+        return false;
+    }
+
+    /** Starts a group call for the local leader. Called on the step worker; must not block. */
+    default CompletableFuture<ProposalResult> onCall(Proposal call, long timeoutNs) {
+        return CompletableFuture.failedFuture(new FlotillaException.NoLeader(call.groupId()));
+    }
 }

@@ -31,4 +31,14 @@ public final class InboundBatch {
     boolean isEmpty() {
         return messages.isEmpty() && requests.isEmpty() && responses.isEmpty();
     }
+
+    public Invitation invitation(Message.Invite invite) {
+        return new Invitation(
+                invite.groupId(), invite.groupUid(), invite.to(), invite.from(), fromHost, fromStore, false);
+    }
+
+    public Invitation invitation(HostRequest.WitnessInvite invite) {
+        return new Invitation(
+                invite.groupId(), invite.groupUid(), invite.to(), invite.from(), fromHost, fromStore, true);
+    }
 }

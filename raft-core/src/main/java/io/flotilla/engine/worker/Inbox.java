@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.engine.runtime.AgentHandle;
 import io.flotilla.replica.MemoryBudget;
 import io.flotilla.request.Request;
+import java.util.List;
 import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
 import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
@@ -144,7 +145,9 @@ public final class Inbox {
                 } else if (control instanceof Control.Save save) {
                     save.durable().completeExceptionally(cause);
                 } else if (control instanceof Control.Drain drain) {
-                    drain.done().complete(null);
+                    drain.done().complete(List.of());
+                } else if (control instanceof Control.Delete delete) {
+                    delete.done().completeExceptionally(cause);
                 }
             }
         }

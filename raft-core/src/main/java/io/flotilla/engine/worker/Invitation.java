@@ -7,6 +7,13 @@ package io.flotilla.engine.worker;
  * @param leaderId the sender's replica id
  * @param leaderHost the sender's host
  * @param leaderStore the store incarnation in that host's latest handshake
+ * @param witness whether the new replica is a witness
  */
 public record Invitation(
-        long groupId, long groupUid, long replicaId, long leaderId, String leaderHost, long leaderStore) {}
+        long groupId,
+        long groupUid,
+        long replicaId,
+        long leaderId,
+        String leaderHost,
+        long leaderStore,
+        boolean witness) {}

@@ -1,11 +1,12 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.model.KnownStores;
+import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,8 +27,6 @@ public final class Leaders {
     /** Those with a commit index to tell. */
     private final ArrayList<Replica> lagging = new ArrayList<>();
 
-    private final ArrayList<Control.Drain> drains = new ArrayList<>();
-
     Leaders(ActiveReplicas groups) {
         this.groups = groups;
     }
@@ -45,9 +44,6 @@ public final class Leaders {
             } else {
                 leaders.remove(replica);
             }
-        }
-        if (leaders.isEmpty()) {
-            endDrains();
         }
     }
 
@@ -111,32 +107,18 @@ public final class Leaders {
     }
 
     /** Lets leaders record the store incarnation of new members, which are not invited before that. */
-    public void recordStores(KnownStores stores) {
+    public void recordStores(PeerIncarnations peers) {
         for (Replica leader : new ArrayList<>(leaders)) {
             Membership membership = leader.raft().membership();
             if (membership.isChanging() || !membership.learners().isEmpty()) {
-                groups.input(leader, new LocalInput.StoresMet(stores));
+                groups.input(leader, new LocalInput.StoresMet(peers.storesFor(membership)));
             }
         }
     }
 
-    /** Every leadership goes elsewhere if anybody can take it. */
-    public void drain(Control.Drain drain, long now) {
-        drains.add(drain);
-        drainOn(now);
-    }
-
-    /** While somebody waits for the end of a drain: what is still led is handed over again, for a TimeoutNow may have been lost. */
-    void drainOn(long now) {
-        if (!drains.isEmpty() && !handOver(now)) {
-            endDrains();
-        }
-    }
-
-    /** Nobody waits for the end of a drain any more. */
-    public void endDrains() {
-        drains.forEach(drain -> drain.done().complete(null));
-        drains.clear();
+    /** A copy of the list of replicas that lead. */
+    public List<Replica> all() {
+        return new ArrayList<>(leaders);
     }
 
     /**

@@ -150,7 +150,6 @@ public final class Timers {
             statusAtNs = now + STATUS_PERIOD_NS;
             groups.publishStatus(now);
             worker.lookAround();
-            groups.leaders().drainOn(now);
             long silentNs = worker.storeSilentNs();
             if (silentNs > STORE_PATIENCE_NS) {
                 groups.leaders().leaveForStore(silentNs, now);

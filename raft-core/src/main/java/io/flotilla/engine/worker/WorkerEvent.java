@@ -81,4 +81,7 @@ public sealed interface WorkerEvent {
 
     /** The set of hosts that know our store, or that we know, has changed. */
     record PinsChanged() implements WorkerEvent {}
+
+    /** Another host reports that a group was destroyed. */
+    record Destroyed(HostMessage.Destroyed group) implements WorkerEvent {}
 }

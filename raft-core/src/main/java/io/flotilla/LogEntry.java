@@ -1,0 +1,26 @@
+package io.flotilla;
+
+/**
+ * A committed log entry, as returned by {@link Reads#log}. Two instances are equal only if they share their array.
+ *
+ * @param index the index of the entry
+ * @param term the term of the entry
+ * @param type what the entry holds
+ * @param command the proposed bytes, owned by the caller; empty unless the entry is a command
+ * @param sessionId the session of a {@link Type#SESSION_COMMAND}; otherwise 0
+ * @param sequence its sequence number; otherwise 0
+ */
+@SuppressWarnings("ArrayRecordComponent") // documented above
+public record LogEntry(long index, long term, Type type, byte[] command, long sessionId, long sequence) {
+    /** The kinds of log entry. */
+    public enum Type {
+        /** A command that the state machine has applied. */
+        COMMAND,
+        /** One attempt of a session command. The state machine skipped it if it is a duplicate or had expired. */
+        SESSION_COMMAND,
+        /** A step of a membership change, or a change of the group's features. */
+        MEMBERSHIP,
+        /** A new leader's empty entry, or the opening or closing of a session. */
+        INTERNAL
+    }
+}

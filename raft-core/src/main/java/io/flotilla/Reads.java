@@ -1,0 +1,38 @@
+package io.flotilla;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Further kinds of read, from {@link NodeHost#reads}. Thread safe. Not meant to be implemented by applications. */
+public interface Reads {
+    /**
+     * As {@link NodeHost#read}, but a leader that holds a lease answers without contacting other hosts. In every other
+     * case this falls back to ReadIndex. It is linearizable provided that the rates of the hosts' monotonic clocks
+     * differ by less than 10 %. Turn leases on with {@link Groups#setLease}.
+     */
+    CompletableFuture<@Nullable Object> withLease(long groupId, Object query, Duration timeout);
+
+    /**
+     * Reads the local replica once it has applied {@code index}, without contacting other hosts. With {@link
+     * ProposalResult#index} this gives read-your-writes; the result may miss later writes.
+     *
+     * @param index at least 0
+     * @return fails with {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica} if this host
+     *     has no full replica, and with {@link FlotillaException.DeadlineExceeded} if the index is not reached in time
+     */
+    CompletableFuture<@Nullable Object> atIndex(long groupId, long index, Object query, Duration timeout);
+
+    /**
+     * Returns consecutive committed entries from the local log, up to the applied index. Blocks on the disk.
+     *
+     * @param fromIndex the first entry, at least 1. The list is empty if it has not been applied here yet
+     * @param maxBytes the limit for all entries, each counted as its command plus 64 bytes; 1 byte to 64 MiB. The first
+     *     entry is returned even if it is larger
+     * @throws FlotillaException.LogCompacted if the log no longer has {@code fromIndex}
+     * @throws FlotillaException.UnknownGroup if this host has no replica
+     * @throws FlotillaException.WitnessReplica if its replica is a witness
+     */
+    List<LogEntry> log(long groupId, long fromIndex, int maxBytes);
+}

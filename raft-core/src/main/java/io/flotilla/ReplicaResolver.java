@@ -1,0 +1,31 @@
+package io.flotilla;
+
+import io.flotilla.config.GroupConfig;
+import io.flotilla.statemachine.StateMachineFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a host create and delete replicas by itself; see {@link io.flotilla.config.NodeHostConfig.Builder#resolver}.
+ * Methods may be called concurrently for different groups. They may block, but must not wait for the host.
+ */
+@FunctionalInterface
+public interface ReplicaResolver {
+    /**
+     * Returns the state machine factory of a group, or null to decline it. A leader repeats a declined invitation with
+     * every heartbeat. A witness is accepted in the same way, but does not use the factory.
+     */
+    @Nullable
+    StateMachineFactory factory(long groupId);
+
+    /** Returns the settings of a new replica. Only its timeouts and limits may differ from {@code defaults}. */
+    default GroupConfig settings(GroupConfig defaults) {
+        return defaults;
+    }
+
+    /**
+     * Deletes what the state machine of a replica keeps on disk, after the replica was removed, deleted or destroyed. The
+     * state machine is closed, and no new replica of the group starts before this returns. It must be idempotent: after a
+     * crash or an exception it is called again when the host is next opened, unless the group has a new replica here.
+     */
+    default void deleteState(long groupId, long replicaId) throws Exception {}
+}

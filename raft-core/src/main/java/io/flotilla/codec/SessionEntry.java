@@ -1,0 +1,69 @@
+package io.flotilla.codec;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+
+/**
+ * The payload of an {@link io.flotilla.model.EntryKind#SESSION} entry. Numbers are little endian.
+ *
+ * <pre>
+ *  0  u8   operation: 1 open, 2 command, 3 close
+ *  1  i64  session id: the index of the entry that opened it (0 in that entry)
+ *  9  i64  random token, because an imported group issues the same indexes again
+ * 17  i64  sequence number, from 1
+ * 25  u16  distance back to the lowest sequence number whose result the client still needs
+ * 27       the command
+ * </pre>
+ */
+public final class SessionEntry {
+    public static final byte OPEN = 1;
+    public static final byte COMMAND = 2;
+    public static final byte CLOSE = 3;
+    public static final int HEADER_LENGTH = 27;
+
+    private static final int ID_OFFSET = 1;
+    private static final int TOKEN_OFFSET = 9;
+    private static final int SEQUENCE_OFFSET = 17;
+    private static final int DISTANCE_OFFSET = 25;
+    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle CHAR = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.LITTLE_ENDIAN);
+
+    private SessionEntry() {}
+
+    /** Returns an entry with a copy of {@code command} and no sequence number yet. */
+    public static byte[] encode(byte operation, long sessionId, long token, byte[] command) {
+        byte[] entry = new byte[HEADER_LENGTH + command.length];
+        entry[0] = operation;
+        LONG.set(entry, ID_OFFSET, sessionId);
+        LONG.set(entry, TOKEN_OFFSET, token);
+        System.arraycopy(command, 0, entry, HEADER_LENGTH, command.length);
+        return entry;
+    }
+
+    public static void putSequence(byte[] entry, long sequence, long lowestNeeded) {
+        LONG.set(entry, SEQUENCE_OFFSET, sequence);
+        CHAR.set(entry, DISTANCE_OFFSET, (char) (sequence - lowestNeeded));
+    }
+
+    /** Returns the operation, or 0 if the payload is too short to have a header. */
+    public static byte operation(byte[] bytes, int offset, int length) {
+        return length < HEADER_LENGTH ? 0 : bytes[offset];
+    }
+
+    public static long sessionId(byte[] bytes, int offset) {
+        return (long) LONG.get(bytes, offset + ID_OFFSET);
+    }
+
+    public static long token(byte[] bytes, int offset) {
+        return (long) LONG.get(bytes, offset + TOKEN_OFFSET);
+    }
+
+    public static long sequence(byte[] bytes, int offset) {
+        return (long) LONG.get(bytes, offset + SEQUENCE_OFFSET);
+    }
+
+    public static long lowestNeeded(byte[] bytes, int offset) {
+        return sequence(bytes, offset) - (char) CHAR.get(bytes, offset + DISTANCE_OFFSET);
+    }
+}

@@ -1,0 +1,37 @@
+package io.flotilla.config;
+
+import io.flotilla.FlotillaException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongFunction;
+
+/**
+ * Settings of the leader balancer. Use the same ones on every host: a host without a balancer is given no leaderships.
+ *
+ * @param interval the time between rounds; 1 second to 1 day
+ * @param maxTransfers the most leaderships that a host gives away in one round; at least 1
+ * @param preferredHosts returns the hosts that should lead a group while one of them can; empty for any. It is called
+ *     on the balancer's thread in every round, and must return the same on every host
+ */
+public record LeaderBalancing(Duration interval, int maxTransfers, LongFunction<Set<String>> preferredHosts) {
+    /** Up to 16 transfers every 2 seconds, without preferred hosts. */
+    public static final LeaderBalancing DEFAULT = new LeaderBalancing(Duration.ofSeconds(2), 16, group -> Set.of());
+
+    /** @throws FlotillaException.InvalidRequest if a value is out of range */
+    public LeaderBalancing {
+        Objects.requireNonNull(preferredHosts, "preferredHosts");
+        if (interval.compareTo(Duration.ofSeconds(1)) < 0
+                || interval.compareTo(Limits.MAX_TIMEOUT) > 0
+                || maxTransfers < 1) {
+            throw new FlotillaException.InvalidRequest(
+                    "interval must be 1 second to 1 day and maxTransfers at least 1, not " + interval + " and "
+                            + maxTransfers);
+        }
+    }
+
+    /** Returns a copy with other preferred hosts. */
+    public LeaderBalancing withPreferredHosts(LongFunction<Set<String>> hosts) {
+        return new LeaderBalancing(interval, maxTransfers, hosts);
+    }
+}

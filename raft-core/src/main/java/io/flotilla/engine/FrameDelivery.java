@@ -1,0 +1,66 @@
+package io.flotilla.engine;
+
+import io.flotilla.codec.HostRequest;
+import io.flotilla.engine.lifecycle.BootstrapConflicts;
+import io.flotilla.engine.lifecycle.Lifecycle;
+import io.flotilla.engine.lifecycle.ReplicaDeletion;
+import io.flotilla.engine.routing.RequestForwarder;
+import io.flotilla.engine.snapshot.SnapshotFetcher;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.InboundBatch;
+import io.flotilla.model.Message;
+import io.flotilla.replica.Replica;
+
+/** Passes the contents of inbound frames to the replicas and other parts of a step worker. Owned by that worker. */
+record FrameDelivery(
+        ActiveReplicas groups,
+        RequestForwarder forwarding,
+        Lifecycle lifecycle,
+        SnapshotFetcher downloads,
+        ReplicaDeletion deletion,
+        BootstrapConflicts others) {
+    void deliver(InboundBatch batch) {
+        for (int i = 0; i < batch.messages.size(); i++) {
+            deliver(batch.messages.get(i), batch);
+        }
+        for (int i = 0; i < batch.requests.size(); i++) {
+            deliver(batch.requests.get(i), batch);
+        }
+        for (int i = 0; i < batch.responses.size(); i++) {
+            forwarding.onResponse(batch.responses.get(i), batch.fromHost);
+        }
+    }
+
+    private void deliver(HostRequest request, InboundBatch batch) {
+        if (request instanceof HostRequest.WitnessInvite invite) {
+            lifecycle.onInvitation(batch.invitation(invite), invite.store());
+        } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
+            downloads.onWitnessSnapshot(snapshot, batch.fromHost);
+        } else {
+            forwarding.accept(request, batch.fromHost);
+        }
+    }
+
+    private void deliver(Message message, InboundBatch batch) {
+        Replica replica = groups.find(message.groupId(), message.groupUid());
+        if (replica == null) {
+            if (!deletion.answerIfDestroyed(message.groupId(), batch.fromHost)
+                    && message instanceof Message.Invite invite) {
+                lifecycle.onInvitation(batch.invitation(invite), invite.store());
+            }
+            others.onStranger(message, batch.fromHost);
+            return;
+        }
+        if (replica.failure() != null) {
+            return;
+        }
+        if (replica.isFrom(message, batch.fromHost, batch.fromStore, batch.isFirstStore)) {
+            groups.guarded(replica, (r, now) -> r.onMessage(message, now));
+        } else if (replica.isForFormer(message, batch.fromHost)) {
+            groups.guarded(replica, (r, now) -> r.onMessageForFormer(message, now));
+        } else {
+            return;
+        }
+        groups.touch(replica);
+    }
+}

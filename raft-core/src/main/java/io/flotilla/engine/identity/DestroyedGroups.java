@@ -1,0 +1,32 @@
+package io.flotilla.engine.identity;
+
+import io.flotilla.codec.StoredRecord.RemovedRecord;
+import java.util.Map;
+import org.agrona.collections.Long2LongHashMap;
+
+/** The tombstones of destroyed groups that had a replica on this host. Thread safe. */
+public final class DestroyedGroups {
+    private final Long2LongHashMap uids = new Long2LongHashMap(0);
+
+    public DestroyedGroups(Map<String, byte[]> records) {
+        records.forEach((key, bytes) -> {
+            if (key.startsWith(RecordKeys.DESTROYED_PREFIX)) {
+                RemovedRecord tombstone = HostIdentity.decode(key, bytes, RemovedRecord.class);
+                uids.put(tombstone.groupId(), tombstone.groupUid());
+            }
+        });
+    }
+
+    public synchronized void add(long groupId, long groupUid) {
+        uids.put(groupId, groupUid);
+    }
+
+    /** The uid of the destroyed group with this id; 0 if there is none. */
+    public synchronized long uidOf(long groupId) {
+        return uids.get(groupId);
+    }
+
+    public boolean contains(long groupId) {
+        return uidOf(groupId) != 0;
+    }
+}

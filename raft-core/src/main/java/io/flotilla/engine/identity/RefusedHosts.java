@@ -1,0 +1,40 @@
+package io.flotilla.engine.identity;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The hosts that are refused because they connect with another store than before. Thread safe. */
+public final class RefusedHosts {
+    private static final Logger LOG = LoggerFactory.getLogger(RefusedHosts.class);
+    /** A host that is about to rejoin is refused until its replicas start, which is no reason to alert anybody. */
+    private static final long LOG_AFTER_NS = 3_000_000_000L;
+
+    private record Refusal(String message, long sinceNs, boolean logged) {}
+
+    private final Map<String, Refusal> refusals = new TreeMap<>();
+
+    public synchronized void onRefused(String hostId, long knownStore, long newStore, long nowNs) {
+        String message = "host " + hostId + " is refused: its store is " + Long.toHexString(newStore) + ", but was "
+                + Long.toHexString(knownStore) + " before; its replicas must rejoin under new replica ids";
+        Refusal before = refusals.getOrDefault(hostId, new Refusal(message, nowNs, false));
+        boolean lasts = nowNs - before.sinceNs > LOG_AFTER_NS;
+        if (lasts && !before.logged) {
+            LOG.error("{}", message);
+        }
+        refusals.put(hostId, new Refusal(message, before.sinceNs, lasts));
+    }
+
+    public synchronized void onAccepted(String hostId, long store) {
+        if (refusals.remove(hostId) != null) {
+            LOG.info("host {} is accepted again, with store {}", hostId, Long.toHexString(store));
+        }
+    }
+
+    /** One message for each refused host. */
+    public synchronized List<String> messages() {
+        return refusals.values().stream().map(Refusal::message).toList();
+    }
+}

@@ -1,0 +1,160 @@
+package io.flotilla.engine.lifecycle;
+
+import io.flotilla.codec.HostMessage;
+import io.flotilla.engine.identity.Peers;
+import io.flotilla.engine.routing.RequestForwarder;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.LocalInput;
+import io.flotilla.replica.Replica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Moves the leaderships of one step worker to other hosts, and keeps them away until the drain ends. */
+public final class Drainer {
+    /** Time without forwarded requests after which peers are assumed to know the new leaders. */
+    private static final long QUIET_NS = 60_000_000L;
+
+    private record Waiter(long deadlineNs, CompletableFuture<List<Long>> done) {}
+
+    private final ActiveReplicas groups;
+    private final Timers timers;
+    private final Outbound outbound;
+    private final Peers peers;
+    private final RequestForwarder forwarder;
+    private final List<Waiter> waiters = new ArrayList<>(0);
+    /** By group: the host of the latest transfer, which is avoided if that transfer fails. */
+    private final Map<Long, String> targets = new TreeMap<>();
+
+    private boolean draining;
+    private long busyAtNs;
+    private long received;
+
+    public Drainer(ActiveReplicas groups, Timers timers, Outbound outbound, Peers peers, RequestForwarder forwarder) {
+        this.groups = groups;
+        this.timers = timers;
+        this.outbound = outbound;
+        this.peers = peers;
+        this.forwarder = forwarder;
+    }
+
+    public void begin(Control.Drain drain) {
+        if (waiters.isEmpty()) {
+            busyAtNs = timers.nowNs() - QUIET_NS;
+        }
+        draining = true;
+        waiters.add(new Waiter(timers.nowNs() + drain.timeoutNs(), drain.done()));
+        announce();
+        poll();
+    }
+
+    /** Ends the drain. Callers that still wait get the groups that are led here. */
+    public void cancel() {
+        draining = false;
+        targets.clear();
+        announce();
+        answer(true);
+    }
+
+    public boolean hasWaiters() {
+        return !waiters.isEmpty();
+    }
+
+    /** Called about once a second: a draining host can still win an election. */
+    public void repeat() {
+        if (draining) {
+            announce();
+            handOver();
+        }
+    }
+
+    /** Called at every deadline check. */
+    public void poll() {
+        if (waiters.isEmpty()) {
+            return;
+        }
+        if (handOver() || forwarder.isServing() || forwarder.received() != received) {
+            busyAtNs = timers.nowNs();
+            received = forwarder.received();
+        }
+        answer(timers.nowNs() - busyAtNs >= QUIET_NS);
+    }
+
+    private void answer(boolean all) {
+        for (Waiter waiter : List.copyOf(waiters)) {
+            if (all || waiter.deadlineNs - timers.nowNs() <= 0) {
+                waiters.remove(waiter);
+                waiter.done.complete(groups.leaders().all().stream()
+                        .map(leader -> leader.key().groupId())
+                        .toList());
+            }
+        }
+    }
+
+    private void announce() {
+        new TreeMap<>(peers.transport().connections()).forEach((host, connection) -> {
+            if (connection.connected()) {
+                outbound.send(host, new HostMessage.Draining(draining));
+            }
+        });
+    }
+
+    /** Gives each leadership to the eligible host with the fewest. Returns whether any transfer is in flight. */
+    private boolean handOver() {
+        boolean inFlight = false;
+        Map<String, Integer> load = new TreeMap<>();
+        for (int i = 0; i < groups.count(); i++) {
+            Replica replica = groups.get(i);
+            boolean transferring = replica.failure() == null && replica.raft().isTransferring();
+            inFlight |= transferring;
+            load.merge(
+                    transferring
+                            ? targets.getOrDefault(replica.key().groupId(), "")
+                            : replica.handle().leader().hostId(),
+                    1,
+                    Integer::sum);
+        }
+        for (Replica leader : groups.leaders().all()) {
+            if (!leader.raft().isTransferring()) {
+                inFlight |= transfer(leader, load);
+            }
+        }
+        return inFlight;
+    }
+
+    private boolean transfer(Replica leader, Map<String, Integer> load) {
+        long electionNs = TimeUnit.MILLISECONDS.toNanos(leader.handle().config().electionTimeoutMs());
+        long best = 0;
+        String bestHost = "";
+        long bestCost = Long.MAX_VALUE;
+        for (long voter : leader.raft().responsiveVoters(timers.protocolNowNs() - electionNs)) {
+            String host = leader.raft().membership().voters().getOrDefault(voter, "");
+            long cost =
+                    host.equals(targets.get(leader.key().groupId())) ? Integer.MAX_VALUE : load.getOrDefault(host, 0);
+            if (cost < bestCost && !peers.pins().loads().isDraining(host, timers.nowNs())) {
+                best = voter;
+                bestHost = host;
+                bestCost = cost;
+            }
+        }
+        if (best == 0) {
+            return !leader.raft().hasCommittedInTerm(); // a new leader has yet to hear from its voters
+        }
+        load.merge(bestHost, 1, Integer::sum);
+        targets.put(leader.key().groupId(), bestHost);
+        groups.input(leader, new LocalInput.Transfer(best));
+        return true;
+    }
+
+    /** The worker has stopped, so nothing is led here any more. */
+    public void end() {
+        waiters.forEach(waiter -> waiter.done.complete(List.of()));
+        waiters.clear();
+    }
+}

@@ -1,0 +1,151 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.HostMetrics;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.client.Session;
+import io.flotilla.client.SessionCommand;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
+import io.flotilla.model.EntryKind;
+import io.flotilla.request.Request;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The client's side of a session: its window of sequence numbers. Thread safe. */
+final class ClientSession implements Session {
+    private static final byte DONE = 0;
+    /** Prepared and not in flight. Its result stays cached, but it does not stop the window from moving on. */
+    private static final byte REPEATABLE = 1;
+
+    private static final byte IN_FLIGHT = 2;
+
+    private final RequestAdmission requests;
+    private final long groupId;
+    private final long id;
+    private final long token;
+    /** A ring with the state of each sequence number in {@code [lowest, next)}. Guards itself and those two. */
+    private final byte[] states = new byte[Limits.SESSION_WINDOW];
+
+    private long lowest = 1;
+    private long next = 1;
+    private volatile boolean closed;
+
+    ClientSession(RequestAdmission requests, long groupId, long id, long token) {
+        this.requests = requests;
+        this.groupId = groupId;
+        this.id = id;
+        this.token = token;
+    }
+
+    @Override
+    public long groupId() {
+        return groupId;
+    }
+
+    @Override
+    public CompletableFuture<ProposalResult> propose(byte[] payload, Duration timeout) {
+        long timeoutNs = Request.timeoutNs(timeout);
+        try {
+            return send(newEntry(payload, IN_FLIGHT), false, timeoutNs);
+        } catch (FlotillaException e) {
+            return requests.metrics().refused(HostMetrics.Operation.PROPOSAL, e);
+        }
+    }
+
+    @Override
+    public SessionCommand prepare(byte[] payload) {
+        byte[] entry = newEntry(payload, REPEATABLE);
+        return SessionCommand.fromBytes(ByteBuffer.allocate(Long.BYTES + entry.length)
+                .putLong(groupId)
+                .put(entry)
+                .array());
+    }
+
+    static byte[] entryOf(SessionCommand command) {
+        byte[] bytes = command.toBytes();
+        return Arrays.copyOfRange(bytes, Long.BYTES, bytes.length);
+    }
+
+    @Override
+    public CompletableFuture<ProposalResult> propose(SessionCommand command, Duration timeout) {
+        long timeoutNs = Request.timeoutNs(timeout);
+        byte[] entry = entryOf(command);
+        if (command.groupId() != groupId || command.sessionId() != id || SessionEntry.token(entry, 0) != token) {
+            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
+                    command + " belongs to another session; repeat it with NodeHost.propose"));
+        }
+        setState(command.sequence(), IN_FLIGHT);
+        return send(entry, true, timeoutNs);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> close(Duration timeout) {
+        closed = true;
+        byte[] entry = SessionEntry.encode(SessionEntry.CLOSE, id, token, new byte[0]);
+        return Futures.map(
+                new RetriedProposal(requests, groupId, EntryKind.SESSION, entry, RetriedProposal.Effect.NONE_YET)
+                        .start(Request.timeoutNs(timeout)),
+                result -> null);
+    }
+
+    private byte[] newEntry(byte[] payload, byte state) {
+        if (payload.length > Limits.MAX_PAYLOAD_BYTES) {
+            throw new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_PAYLOAD_BYTES);
+        }
+        if (closed) {
+            throw new FlotillaException.SessionExpired(
+                    Outcome.NOT_APPLIED,
+                    "session " + id + " of group " + groupId + " is closed or was evicted; open a new one");
+        }
+        byte[] entry = SessionEntry.encode(SessionEntry.COMMAND, id, token, payload);
+        synchronized (states) {
+            if (next - lowest == Limits.SESSION_WINDOW && states[slot(lowest)] == REPEATABLE) {
+                lowest++;
+            }
+            while (lowest < next && states[slot(lowest)] == DONE) {
+                lowest++;
+            }
+            if (next - lowest == Limits.SESSION_WINDOW) {
+                throw new FlotillaException.Busy("session " + id + " of group " + groupId
+                        + " has reached its window of " + Limits.SESSION_WINDOW + " proposals; wait for the oldest");
+            }
+            states[slot(next)] = state;
+            SessionEntry.putSequence(entry, next++, lowest);
+        }
+        return entry;
+    }
+
+    private CompletableFuture<ProposalResult> send(byte[] entry, boolean prepared, long timeoutNs) {
+        long sequence = SessionEntry.sequence(entry, 0);
+        // A prepared command may have been proposed before, here or elsewhere.
+        RetriedProposal.Effect effect = prepared ? RetriedProposal.Effect.POSSIBLE : RetriedProposal.Effect.NONE_YET;
+        RetriedProposal proposal = new RetriedProposal(requests, groupId, EntryKind.SESSION, entry, effect) {
+            @Override
+            void beforeAnswer(@Nullable Throwable failure) {
+                setState(sequence, prepared && failure != null ? REPEATABLE : DONE);
+                if (!prepared && failure instanceof FlotillaException.SessionExpired) {
+                    closed = true;
+                }
+            }
+        };
+        requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
+        return proposal.start(timeoutNs);
+    }
+
+    private void setState(long sequence, byte state) {
+        synchronized (states) {
+            if (sequence >= lowest && sequence < next) {
+                states[slot(sequence)] = state;
+            }
+        }
+    }
+
+    private static int slot(long sequence) {
+        return (int) (sequence % Limits.SESSION_WINDOW);
+    }
+}

@@ -1,0 +1,195 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.HostMetrics;
+import io.flotilla.LeaderInfo;
+import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
+import io.flotilla.client.Session;
+import io.flotilla.client.SessionCommand;
+import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.GroupCallCodec;
+import io.flotilla.codec.MembershipCodec;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
+import io.flotilla.engine.runtime.SplitMixRandom;
+import io.flotilla.host.RetriedProposal.Effect;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.HostIds;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.replica.MembershipTargets;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.MembershipRequest;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.ReadRequest;
+import io.flotilla.request.ReconfigureRequest;
+import io.flotilla.request.Request;
+import io.flotilla.request.TransferRequest;
+import io.flotilla.spi.RandomSource;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Calls that work on any host: they use the local replica if there is one, and otherwise the leader's. Thread safe. */
+public final class GroupCalls {
+    private final RequestAdmission requests;
+    private final ReplicaRegistry replicas;
+    /** Guards itself. */
+    private final RandomSource tokens;
+
+    public GroupCalls(RequestAdmission requests, ReplicaRegistry replicas, long seed) {
+        this.requests = requests;
+        this.replicas = replicas;
+        this.tokens = new SplitMixRandom(seed);
+    }
+
+    /** Reads at {@code index}; see {@link ReadRequest#index}. */
+    public CompletableFuture<@Nullable Object> read(long groupId, Object query, long index, Duration timeout) {
+        Objects.requireNonNull(query, "query");
+        if (index < 0 && query instanceof byte[] bytes && !requests.hasData(groupId)) {
+            if (bytes.length > Limits.MAX_PAYLOAD_BYTES) {
+                return requests.metrics()
+                        .refused(
+                                HostMetrics.Operation.READ,
+                                new FlotillaException.PayloadTooBig(bytes.length, Limits.MAX_PAYLOAD_BYTES));
+            }
+            CallerFuture<@Nullable Object> answer = new CallerFuture<>();
+            requests.metrics().countWhenDone(HostMetrics.Operation.READ, answer);
+            return Futures.relay(
+                    retried(groupId, new GroupCall.Query(bytes, index == ReadRequest.LEASE), Effect.READ_ONLY, timeout)
+                            .thenApply(ProposalResult::data),
+                    answer);
+        }
+        ReadRequest read = new ReadRequest(groupId, query, index, Request.timeoutNs(timeout));
+        requests.metrics().countWhenDone(HostMetrics.Operation.READ, read);
+        return requests.submit(read, timeout);
+    }
+
+    public CompletableFuture<LeaderInfo> findLeader(long groupId, Duration timeout) {
+        return Futures.map(
+                retried(groupId, new GroupCall.FindLeader(), Effect.READ_ONLY, timeout),
+                result -> new LeaderInfo(
+                        groupId, result.value(), new String(dataOf(result), StandardCharsets.UTF_8), result.term()));
+    }
+
+    public CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
+        if (replicas.member(groupId) != null) {
+            return requests.submit(new MembershipRequest(groupId, Request.timeoutNs(timeout)), timeout);
+        }
+        return Futures.map(
+                retried(groupId, new GroupCall.ReadMembership(), Effect.READ_ONLY, timeout),
+                result -> new MembershipEntry(result.index(), result.term(), MembershipCodec.decode(dataOf(result))));
+    }
+
+    /** Submits a membership change, unless the hosts that it names are invalid. */
+    public CompletableFuture<Membership> change(long groupId, MembershipEdit edit, Duration timeout) {
+        boolean local = replicas.member(groupId) != null;
+        String problem = null;
+        boolean witnesses = false;
+        if (edit instanceof MembershipEdit.Replace replace) {
+            problem = MembershipTargets.problem(replace.target());
+            witnesses = replace.target().values().stream().anyMatch(spec -> spec.role() == MemberRole.WITNESS);
+        } else if (edit instanceof MembershipEdit.OneHost one && (one.spec() != null || !local)) {
+            problem = MembershipTargets.hostProblem(
+                    one.hostId(), one.spec() == null ? "" : one.spec().address());
+            witnesses = one.spec() != null && one.spec().role() == MemberRole.WITNESS;
+        }
+        if (problem != null) {
+            return CompletableFuture.failedFuture(MembershipTargets.invalid(groupId, problem));
+        }
+        // Only the leader can record that the members support witnesses.
+        if (local && !(witnesses && !uses(groupId, GroupFeatures.WITNESSES))) {
+            return requests.submit(new ReconfigureRequest(groupId, edit, Request.timeoutNs(timeout)), timeout);
+        }
+        return Futures.map(
+                once(groupId, new GroupCall.Change(edit), timeout), result -> MembershipCodec.decode(dataOf(result)));
+    }
+
+    public CompletableFuture<@Nullable Void> transfer(long groupId, long replicaId, Duration timeout) {
+        return replicas.member(groupId) != null
+                ? requests.submit(new TransferRequest(groupId, replicaId, Request.timeoutNs(timeout), false), timeout)
+                : Futures.map(once(groupId, new GroupCall.Transfer(replicaId, ""), timeout), result -> null);
+    }
+
+    public CompletableFuture<@Nullable Void> transfer(long groupId, String hostId, Duration timeout) {
+        String problem = HostIds.problem(hostId);
+        if (problem != null) {
+            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(problem));
+        }
+        ReplicaHandle handle = replicas.member(groupId);
+        long voter = handle == null ? 0 : voterOn(handle.membership(), hostId);
+        // A lagging replica may not know the voter yet, so the leader decides.
+        return voter != 0
+                ? transfer(groupId, voter, timeout)
+                : Futures.map(once(groupId, new GroupCall.Transfer(0, hostId), timeout), result -> null);
+    }
+
+    /** The id of the voter on a host; 0 if there is none. */
+    static long voterOn(Membership membership, String hostId) {
+        return membership.voters().entrySet().stream()
+                .filter(voter -> voter.getValue().equals(hostId))
+                .mapToLong(Map.Entry::getKey)
+                .findFirst()
+                .orElse(0);
+    }
+
+    CompletableFuture<@Nullable Void> useFeature(long groupId, long feature, int leaseMs, Duration timeout) {
+        return Futures.map(
+                retried(groupId, new GroupCall.UseFeature(feature, leaseMs), Effect.NONE_YET, timeout), result -> null);
+    }
+
+    private boolean uses(long groupId, long feature) {
+        ReplicaHandle handle = replicas.member(groupId);
+        MembershipEntry committed = handle == null ? null : handle.committedMembership();
+        return committed != null && committed.membership().features().supports(feature);
+    }
+
+    public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
+        long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
+        long token;
+        synchronized (tokens) {
+            token = tokens.nextLong();
+        }
+        byte[] entry = SessionEntry.encode(SessionEntry.OPEN, 0, token, new byte[0]);
+        CompletableFuture<@Nullable Void> supported = uses(groupId, GroupFeatures.SESSIONS)
+                ? CompletableFuture.completedFuture(null)
+                : useFeature(groupId, GroupFeatures.SESSIONS, 0, timeout);
+        // A retry may open a second session, which is never used and eventually evicted.
+        return Futures.then(
+                supported,
+                nothing -> new RetriedProposal(requests, groupId, EntryKind.SESSION, entry, Effect.NONE_YET)
+                        .start(deadlineNs - requests.nowNs())
+                        .thenApply(opened -> new ClientSession(requests, groupId, opened.index(), token)));
+    }
+
+    public CompletableFuture<ProposalResult> repeat(SessionCommand command, Duration timeout) {
+        RetriedProposal proposal = new RetriedProposal(
+                requests, command.groupId(), EntryKind.SESSION, ClientSession.entryOf(command), Effect.POSSIBLE);
+        requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
+        return proposal.start(Request.timeoutNs(timeout));
+    }
+
+    private CompletableFuture<ProposalResult> retried(long groupId, GroupCall call, Effect effect, Duration timeout) {
+        return new RetriedProposal(requests, groupId, GroupCall.KIND, GroupCallCodec.encode(call), effect)
+                .start(Request.timeoutNs(timeout));
+    }
+
+    private CompletableFuture<ProposalResult> once(long groupId, GroupCall call, Duration timeout) {
+        Proposal proposal = new Proposal(
+                groupId, GroupCall.KIND, GroupCallCodec.encode(call), Request.timeoutNs(timeout), Routing.FORWARD, 0);
+        requests.offer(proposal);
+        return proposal;
+    }
+
+    private static byte[] dataOf(ProposalResult result) {
+        return Objects.requireNonNull(result.data(), "the answer of the leader has no data");
+    }
+}

@@ -1,0 +1,174 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupInfo;
+import io.flotilla.HostInfo;
+import io.flotilla.config.LeaderBalancing;
+import io.flotilla.config.NodeHostConfig;
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.runtime.FileDirectoryGuard;
+import io.flotilla.engine.runtime.JvmFlags;
+import io.flotilla.engine.runtime.SplitMixRandom;
+import io.flotilla.engine.runtime.SystemClock;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.Clock;
+import io.flotilla.spi.DirectoryGuard;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.RandomSource;
+import io.flotilla.spi.Transport;
+import io.flotilla.spi.TransportException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+
+/** Builds the parts of a host in the order of their dependencies, and shuts them down. */
+public final class HostAssembly {
+    /** A listener that takes longer to return is left running. */
+    private static final long AGENT_STOP_MS = 1_000;
+
+    public final ReplicaRegistry replicas = new ReplicaRegistry();
+    public final Transport transport;
+    public final Engine engine;
+    public final ReplicaLifecycle lifecycle;
+    public final RequestAdmission requests;
+    public final GroupCalls calls;
+    public final HostGroups groups;
+    public final HostReads reads;
+    public final HostStatus status;
+
+    private final NodeHostConfig config;
+    private final DirectoryGuard.Guarded directory;
+    private final LogDb store;
+    private final List<AgentRunner.Running> agents = new ArrayList<>();
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    private HostAssembly(NodeHostConfig config, DirectoryGuard.Guarded directory)
+            throws LogDbException, TransportException {
+        this.config = config;
+        this.directory = directory;
+        Clock clock = Objects.requireNonNullElseGet(config.clock(), SystemClock::new);
+        RandomSource random = Objects.requireNonNullElseGet(config.random(), SplitMixRandom::seededBySystem);
+        HostEvents events = new HostEvents(config.resolver() != null);
+        this.store = config.logDb().open(config.directory().resolve("log"));
+        Transport created = null;
+        Engine running = null;
+        try {
+            created = config.transport().create(config.deployment(), config.hostId(), config.listenAddress(), clock);
+            this.transport = created;
+            running = new Engine(config, store, created, clock, random, events);
+            this.engine = running;
+            ReplicaCatalog catalog = new ReplicaCatalog(store, engine.snapshots());
+            this.lifecycle = new ReplicaLifecycle(config, engine, catalog, replicas);
+            this.requests = new RequestAdmission(config.hostId(), engine, lifecycle, replicas);
+            this.calls = new GroupCalls(requests, replicas, random.nextLong());
+            this.groups = new HostGroups(catalog, replicas, lifecycle, calls);
+            this.reads = new HostReads(requests, calls, store);
+            this.status = new HostStatus(config.hostId(), engine, transport, lifecycle, replicas);
+            events.connect(lifecycle, new GroupCallServer(requests));
+            startAgents(clock);
+        } catch (LogDbException | TransportException | RuntimeException | Error e) {
+            if (running != null) {
+                running.close(CompletableFuture.completedFuture(null), List.of());
+                throw e;
+            }
+            if (created != null) {
+                created.close();
+            }
+            store.close();
+            throw e;
+        }
+    }
+
+    /** Locks the directory and starts the host. If that fails, nothing is left open. */
+    public static HostAssembly open(NodeHostConfig config) {
+        JvmFlags.require();
+        DirectoryGuard.Guarded directory = Objects.requireNonNullElseGet(
+                        config.directoryGuard(), FileDirectoryGuard::new)
+                .guard(config.directory());
+        try {
+            return new HostAssembly(config, directory);
+        } catch (LogDbException e) {
+            release(directory);
+            throw new FlotillaException.BadDirectory(String.valueOf(e.getMessage()), e);
+        } catch (TransportException e) {
+            release(directory);
+            throw new FlotillaException.InvalidRequest(String.valueOf(e.getMessage()), e);
+        } catch (RuntimeException | Error e) {
+            release(directory);
+            throw e;
+        }
+    }
+
+    private void startAgents(Clock clock) {
+        // A custom runner, such as the simulator, observes the host directly and needs no log of its changes.
+        if (config.agentRunner() == null || config.listener() != null) {
+            HostLog log = new HostLog(config.hostId(), clock.nanoTime());
+            agents.add(engine.runBeside(new HostMonitor(engine, transport, replicas, clock, log, config.listener())));
+        }
+        LeaderBalancing balancing = config.leaderBalancing();
+        if (balancing != null) {
+            agents.add(engine.runBeside(new LeaderBalancer(balancing, engine, replicas, requests)));
+        }
+    }
+
+    public HostInfo info() {
+        List<GroupInfo> infos = new ArrayList<>();
+        replicas.all().forEach(handle -> infos.add(handle.info()));
+        return new HostInfo(
+                config.deployment(),
+                config.hostId(),
+                transport.localAddress(),
+                engine.identity().storeIncarnation(),
+                infos,
+                new TreeMap<>(transport.connections()),
+                store.info(),
+                engine.counters(),
+                engine.underWay());
+    }
+
+    public void awaitClosed() throws InterruptedException {
+        closed.await();
+    }
+
+    /** Drains and stops the host. An interrupt does not cut this short. */
+    public void close() {
+        if (!lifecycle.close()) {
+            return;
+        }
+        boolean interrupted = Thread.interrupted();
+        agents.forEach(agent -> agent.stop(AGENT_STOP_MS));
+        List<Runnable> closing = new ArrayList<>();
+        for (ReplicaHandle handle : replicas.all()) {
+            handle.machine().stopSaving();
+            closing.add(() -> {
+                var unused = MachineOpener.release(handle);
+            });
+        }
+        try {
+            if (engine.close(lifecycle.startsEnded(), closing)) {
+                release(directory);
+            }
+        } finally {
+            lifecycle.abandonStops();
+            closed.countDown();
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private static void release(DirectoryGuard.Guarded directory) {
+        try {
+            directory.release();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot release the lock of the data directory", e);
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Groups;
+import io.flotilla.LeaderInfo;
+import io.flotilla.RecordedReplica;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEdit;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.EngineThreads;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link Groups}. */
+public final class HostGroups implements Groups {
+    private final ReplicaCatalog catalog;
+    private final ReplicaRegistry replicas;
+    private final ReplicaLifecycle lifecycle;
+    private final GroupCalls calls;
+
+    public HostGroups(ReplicaCatalog catalog, ReplicaRegistry replicas, ReplicaLifecycle lifecycle, GroupCalls calls) {
+        this.catalog = catalog;
+        this.replicas = replicas;
+        this.lifecycle = lifecycle;
+        this.calls = calls;
+    }
+
+    @Override
+    public List<RecordedReplica> recorded() {
+        return catalog.all().stream()
+                .map(entry -> new RecordedReplica(
+                        entry.group.groupId(),
+                        entry.group.replicaId(),
+                        entry.isWitness() ? null : StateMachineKind.ofCode(entry.group.kindCode()),
+                        replicas.get(entry.group.groupId()) != null))
+                .toList();
+    }
+
+    @Override
+    public SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories) {
+        EngineThreads.requireOutside("Groups.startAll");
+        lifecycle.requireOpen();
+        SortedMap<Long, FlotillaException> failures = new TreeMap<>();
+        for (ReplicaCatalog.Entry entry : catalog.all()) {
+            long groupId = entry.group.groupId();
+            try {
+                StateMachineFactory factory = replicas.get(groupId) == null ? factories.apply(groupId) : null;
+                if (factory != null) {
+                    lifecycle.start(entry.settings, factory);
+                }
+            } catch (RuntimeException e) {
+                failures.put(groupId, Futures.typed(e));
+            }
+        }
+        return failures;
+    }
+
+    @Override
+    public void importSnapshot(GroupConfig founding, Path file, StateMachineFactory factory) {
+        EngineThreads.requireOutside("Groups.importSnapshot");
+        if (founding.founders() == null) {
+            throw new FlotillaException.InvalidRequest("an import needs the initial members of group "
+                    + founding.groupId() + "; use GroupConfig.founding");
+        }
+        lifecycle.start(founding, Objects.requireNonNull(factory, "factory"), Objects.requireNonNull(file, "file"));
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> deleteReplica(long groupId) {
+        return lifecycle.delete(groupId);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout) {
+        // The leader deletes itself at the commit, which fails all its requests, including this one.
+        return Futures.relay(
+                calls.useFeature(groupId, GroupFeatures.DESTROY, 0, timeout).exceptionally(cause -> {
+                    if (cause instanceof FlotillaException.GroupDestroyed) {
+                        return null;
+                    }
+                    throw Futures.typed(cause);
+                }),
+                new CallerFuture<>());
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> setLease(long groupId, Duration lease, Duration timeout) {
+        if (!lease.isZero()
+                && (lease.compareTo(Duration.ofMillis(1)) < 0
+                        || lease.compareTo(Duration.ofMillis(GroupFeatures.MAX_LEASE_MS)) > 0)) {
+            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
+                    "a lease must be zero or 1 to " + GroupFeatures.MAX_LEASE_MS + " ms, not " + lease));
+        }
+        return calls.useFeature(groupId, GroupFeatures.LEASES, (int) lease.toMillis(), timeout);
+    }
+
+    @Override
+    public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout) {
+        return calls.change(
+                groupId, new MembershipEdit.OneHost(hostId, Objects.requireNonNull(member, "member")), timeout);
+    }
+
+    @Override
+    public CompletableFuture<LeaderInfo> findLeader(long groupId, Duration timeout) {
+        return calls.findLeader(groupId, timeout);
+    }
+}

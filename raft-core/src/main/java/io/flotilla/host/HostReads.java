@@ -1,0 +1,138 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.LogEntry;
+import io.flotilla.Outcome;
+import io.flotilla.Reads;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryCursor;
+import io.flotilla.model.EntryKind;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.EngineThreads;
+import io.flotilla.request.ReadRequest;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link Reads}. */
+public final class HostReads implements Reads {
+    private static final int MAX_LOG_BYTES = 64 << 20;
+    private static final int ENTRY_OVERHEAD_BYTES = 64;
+
+    private final RequestAdmission requests;
+    private final GroupCalls calls;
+    private final LogDb store;
+
+    public HostReads(RequestAdmission requests, GroupCalls calls, LogDb store) {
+        this.requests = requests;
+        this.calls = calls;
+        this.store = store;
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Object> withLease(long groupId, Object query, Duration timeout) {
+        return calls.read(groupId, query, ReadRequest.LEASE, timeout);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Object> atIndex(long groupId, long index, Object query, Duration timeout) {
+        return index < 0
+                ? CompletableFuture.failedFuture(
+                        new FlotillaException.InvalidRequest("index must be at least 0, not " + index))
+                : calls.read(groupId, query, index, timeout);
+    }
+
+    /** Runs a lookup on the calling thread. */
+    public @Nullable Object stale(long groupId, Object query) {
+        ReplicaHandle handle = requests.fullReplica(groupId);
+        if (handle.isStuck()) {
+            throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, handle.words(), null);
+        }
+        try {
+            return handle.machine().lookup(query);
+        } catch (FlotillaException e) {
+            throw handle.machine().isClosed() ? handle.lookupFailure(e) : e;
+        } catch (Throwable e) { // whatever user code throws
+            throw handle.lookupFailure(e);
+        }
+    }
+
+    @Override
+    public List<LogEntry> log(long groupId, long fromIndex, int maxBytes) {
+        EngineThreads.requireOutside("Reads.log");
+        if (fromIndex < 1 || maxBytes < 1 || maxBytes > MAX_LOG_BYTES) {
+            throw new FlotillaException.InvalidRequest("fromIndex must be at least 1 and maxBytes 1 to " + MAX_LOG_BYTES
+                    + ", not " + fromIndex + " and " + maxBytes);
+        }
+        ReplicaHandle handle = requests.fullReplica(groupId);
+        long high = handle.machine().appliedIndex() + 1;
+        List<EntryBlock> blocks = List.of();
+        if (fromIndex >= handle.firstIndex()) {
+            if (fromIndex >= high) {
+                return List.of();
+            }
+            try {
+                blocks = store.read(handle.key(), fromIndex, high, maxBytes);
+            } catch (LogDbException e) {
+                throw new FlotillaException.Unavailable(
+                        Outcome.NOT_APPLIED, handle.key() + " cannot read its log: " + e.getMessage(), e);
+            }
+        }
+        if (blocks.isEmpty()) {
+            throw new FlotillaException.LogCompacted(
+                    groupId,
+                    fromIndex,
+                    Math.max(fromIndex + 1, requests.member(groupId).firstIndex()));
+        }
+        return entries(blocks, fromIndex, high, maxBytes);
+    }
+
+    private static List<LogEntry> entries(List<EntryBlock> blocks, long low, long high, int maxBytes) {
+        List<LogEntry> entries = new ArrayList<>();
+        EntryCursor cursor = new EntryCursor();
+        long bytes = 0;
+        for (EntryBlock block : blocks) {
+            cursor.wrap(block);
+            while (cursor.next() && cursor.index() < high) {
+                if (cursor.index() < low) {
+                    continue;
+                }
+                LogEntry entry = entry(block, cursor);
+                bytes += ENTRY_OVERHEAD_BYTES + entry.command().length;
+                if (bytes > maxBytes && !entries.isEmpty()) {
+                    return entries;
+                }
+                entries.add(entry);
+            }
+        }
+        return entries;
+    }
+
+    private static LogEntry entry(EntryBlock block, EntryCursor cursor) {
+        byte[] bytes = block.bytes();
+        int start = cursor.payloadOffset();
+        int end = start + cursor.payloadLength();
+        if (cursor.kind() == EntryKind.COMMAND) {
+            return new LogEntry(
+                    cursor.index(), block.term(), LogEntry.Type.COMMAND, Arrays.copyOfRange(bytes, start, end), 0, 0);
+        }
+        if (cursor.kind() == EntryKind.SESSION
+                && SessionEntry.operation(bytes, start, end - start) == SessionEntry.COMMAND) {
+            return new LogEntry(
+                    cursor.index(),
+                    block.term(),
+                    LogEntry.Type.SESSION_COMMAND,
+                    Arrays.copyOfRange(bytes, start + SessionEntry.HEADER_LENGTH, end),
+                    SessionEntry.sessionId(bytes, start),
+                    SessionEntry.sequence(bytes, start));
+        }
+        LogEntry.Type type = cursor.kind() == EntryKind.MEMBERSHIP ? LogEntry.Type.MEMBERSHIP : LogEntry.Type.INTERNAL;
+        return new LogEntry(cursor.index(), block.term(), type, new byte[0], 0, 0);
+    }
+}

@@ -1,0 +1,120 @@
+package io.flotilla.host;
+
+import io.flotilla.codec.HostMessage;
+import io.flotilla.config.LeaderBalancing;
+import io.flotilla.engine.Engine;
+import io.flotilla.model.Membership;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.TransferRequest;
+import io.flotilla.spi.EngineAgent;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Evens out leaderships. Each host announces how many groups it leads, and gives one away only to a preferred host or to
+ * a host that leads at least two fewer. A balanced cluster therefore moves nothing. Runs on its own thread.
+ */
+public final class LeaderBalancer implements EngineAgent {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
+    /** Shorter than any interval, so that the counts include the transfers of the previous round. */
+    private static final long ANNOUNCE_NS = 400_000_000L;
+
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
+
+    private final LeaderBalancing settings;
+    private final Engine engine;
+    private final ReplicaRegistry replicas;
+    private final RequestAdmission requests;
+    private final String self;
+    private final List<CompletableFuture<?>> transfers = new ArrayList<>();
+    private long announceAtNs;
+    private long roundAtNs;
+    /** Rounds start at different groups, so that transfers that keep failing cannot use up every round. */
+    private int offset;
+
+    public LeaderBalancer(
+            LeaderBalancing settings, Engine engine, ReplicaRegistry replicas, RequestAdmission requests) {
+        this.settings = settings;
+        this.engine = engine;
+        this.replicas = replicas;
+        this.requests = requests;
+        this.self = engine.identity().hostId();
+        this.announceAtNs = requests.nowNs();
+        this.roundAtNs = announceAtNs + settings.interval().toNanos();
+    }
+
+    @Override
+    public String roleName() {
+        return "balancer";
+    }
+
+    @Override
+    public long nextDeadlineNs() {
+        return announceAtNs;
+    }
+
+    @Override
+    public int doWork() {
+        long nowNs = requests.nowNs();
+        if (nowNs - announceAtNs < 0) {
+            return 0;
+        }
+        announceAtNs = nowNs + ANNOUNCE_NS;
+        if (engine.isDraining() || engine.failure() != null || engine.isStoreFull()) {
+            return 0;
+        }
+        List<ReplicaHandle> led = replicas.all().stream()
+                .filter(handle -> handle.leader().replicaId() == handle.config().replicaId())
+                .toList();
+        engine.broadcast(new HostMessage.LeaderCount(led.size()));
+        transfers.removeIf(CompletableFuture::isDone);
+        if (nowNs - roundAtNs >= 0 && transfers.isEmpty()) {
+            roundAtNs = nowNs + settings.interval().toNanos();
+            try {
+                balance(led, engine.pins().loads().leaderCounts(nowNs));
+            } catch (RuntimeException e) {
+                LOG.warn("leader balancing skips a round: {}", e.toString());
+            }
+        }
+        return 0;
+    }
+
+    private void balance(List<ReplicaHandle> led, Map<String, Integer> counts) {
+        for (int seen = 0; seen < led.size() && transfers.size() < settings.maxTransfers(); seen++) {
+            offset = (offset + 1) % led.size();
+            long groupId = led.get(offset).config().groupId();
+            Membership membership = led.get(offset).membership();
+            String target =
+                    membership.isChanging() ? null : target(groupId, membership, led.size() - transfers.size(), counts);
+            if (target != null) {
+                counts.merge(target, 1, Integer::sum);
+                transfers.add(requests.submit(
+                        TransferRequest.optional(
+                                groupId, GroupCalls.voterOn(membership, target), TRANSFER_TIMEOUT.toNanos()),
+                        TRANSFER_TIMEOUT));
+            }
+        }
+    }
+
+    private @Nullable String target(long groupId, Membership membership, int ownCount, Map<String, Integer> counts) {
+        Set<String> preferred = settings.preferredHosts().apply(groupId);
+        List<String> available = membership.voters().values().stream()
+                .filter(counts::containsKey)
+                .toList();
+        boolean restricted = preferred.contains(self) || available.stream().anyMatch(preferred::contains);
+        return available.stream()
+                .filter(host -> !restricted || preferred.contains(host))
+                .min(Comparator.comparingInt(host -> counts.getOrDefault(host, 0)))
+                .filter(host ->
+                        (restricted && !preferred.contains(self)) || counts.getOrDefault(host, 0) <= ownCount - 2)
+                .orElse(null);
+    }
+}

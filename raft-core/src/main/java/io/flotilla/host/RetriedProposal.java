@@ -1,0 +1,124 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
+import io.flotilla.config.Limits;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.Proposal;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A proposal that is safe to repeat, and is repeated until its deadline. Attempts run one after another. */
+class RetriedProposal extends CallerFuture<ProposalResult> implements CallerFuture.Observer<ProposalResult> {
+    /** A leader that is cut off never answers, so an attempt is given up after this time. It doubles each time. */
+    private static final long FIRST_ATTEMPT_NS = 2_000_000_000L;
+
+    private static final long PAUSE_NS = 10_000_000L;
+
+    /** What the attempts so far may have done. */
+    enum Effect {
+        /** The request never changes anything. */
+        READ_ONLY,
+        NONE_YET,
+        POSSIBLE
+    }
+
+    private final RequestAdmission requests;
+    private final long groupId;
+    private final byte kind;
+    private final byte[] payload;
+    private Effect effect;
+    private long deadlineNs;
+    private long attemptNs = FIRST_ATTEMPT_NS;
+
+    RetriedProposal(RequestAdmission requests, long groupId, byte kind, byte[] payload, Effect effect) {
+        this.requests = requests;
+        this.groupId = groupId;
+        this.kind = kind;
+        this.payload = payload;
+        this.effect = effect;
+    }
+
+    /** Sends the first attempt, and returns this. */
+    final CompletableFuture<ProposalResult> start(long timeoutNs) {
+        long nowNs = requests.nowNs();
+        deadlineNs = nowNs + timeoutNs;
+        attempt(nowNs);
+        return this;
+    }
+
+    /** Called once after the last attempt, before the caller is answered. {@code failure} is null on success. */
+    void beforeAnswer(@Nullable Throwable failure) {}
+
+    private void attempt(long nowNs) {
+        Proposal proposal =
+                new Proposal(groupId, kind, payload, Math.min(attemptNs, deadlineNs - nowNs), Routing.FORWARD, nowNs);
+        proposal.observe(this);
+        requests.offer(proposal);
+    }
+
+    @Override
+    public final void onDone(@Nullable ProposalResult result, @Nullable Throwable cause) {
+        if (cause == null) {
+            beforeAnswer(null);
+            complete(result);
+            return;
+        }
+        FlotillaException failure = Futures.typed(cause);
+        if (effect == Effect.NONE_YET && failure.outcome() != Outcome.NOT_APPLIED) {
+            effect = Effect.POSSIBLE;
+        }
+        if (isDone() || !isTransient(failure) || deadlineNs - requests.nowNs() <= PAUSE_NS) {
+            giveUp(failure);
+            return;
+        }
+        if (failure instanceof FlotillaException.DeadlineExceeded) {
+            attemptNs = Math.min(2 * attemptNs, Limits.MAX_TIMEOUT.toNanos());
+        }
+        requests.delay(groupId, PAUSE_NS, (nothing, refusal) -> {
+            long nowNs = requests.nowNs();
+            if (refusal != null) {
+                giveUp(Futures.typed(refusal));
+            } else if (deadlineNs - nowNs <= 0) {
+                giveUp(failure);
+            } else {
+                attempt(nowNs);
+            }
+        });
+    }
+
+    private boolean isTransient(FlotillaException failure) {
+        if (failure instanceof FlotillaException.Busy || failure instanceof FlotillaException.UnknownGroup) {
+            return effect == Effect.POSSIBLE; // otherwise the caller can safely decide for itself
+        }
+        if (failure instanceof FlotillaException.Stopped || failure instanceof FlotillaException.Unavailable) {
+            return requests.canRoute(groupId);
+        }
+        return failure instanceof FlotillaException.NoLeader
+                || failure instanceof FlotillaException.LeadershipLost
+                || failure instanceof FlotillaException.DeadlineExceeded;
+    }
+
+    /** Fails with an outcome that covers all attempts, not only the last. */
+    private void giveUp(FlotillaException last) {
+        Outcome outcome = effect == Effect.POSSIBLE ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
+        String message = String.valueOf(last.getMessage());
+        FlotillaException failure;
+        if (last.outcome() == outcome || last.outcome() == Outcome.APPLIED) {
+            failure = last;
+        } else if (last instanceof FlotillaException.GroupDestroyed) {
+            failure = new FlotillaException.GroupDestroyed(outcome, groupId);
+        } else if (isTransient(last)) {
+            failure = new FlotillaException.DeadlineExceeded(
+                    outcome, "no attempt succeeded before the deadline: " + message);
+        } else if (last instanceof FlotillaException.Stopped) {
+            failure = new FlotillaException.Stopped(outcome, message);
+        } else {
+            failure = new FlotillaException.Unavailable(outcome, message, last);
+        }
+        beforeAnswer(failure);
+        completeExceptionally(failure);
+    }
+}

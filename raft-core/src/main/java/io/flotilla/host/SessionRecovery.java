@@ -1,0 +1,59 @@
+package io.flotilla.host;
+
+import io.flotilla.codec.StoredRecord.SessionsRecord;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.SessionTable;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rebuilds the session table of an on-disk state machine at a restart. The state machine may be ahead of the last
+ * checkpoint, so the entries between the two are applied to the table only. A checkpoint is written at every sync that
+ * follows a change of the table, before the log is compacted; so compacted entries after it never changed the table.
+ */
+final class SessionRecovery {
+    private static final int READ_BYTES = 1 << 20;
+
+    private SessionRecovery() {}
+
+    /** Whether the state machine has lost commands that the checkpoint counts as applied. */
+    static boolean isBehind(ReplicaMachine machine, @Nullable SessionsRecord checkpoint) {
+        return checkpoint != null && machine.appliedIndex() < checkpoint.commandIndex();
+    }
+
+    /** Blocks. Closes the state machine and throws {@link FlotillaException.Unavailable} if it fails. */
+    static void restore(
+            ReplicaKey key, ReplicaMachine machine, @Nullable SessionsRecord recorded, long firstIndex, LogDb store) {
+        boolean behind = isBehind(machine, recorded);
+        if (behind && firstIndex > 1) {
+            throw MachineOpener.refused(
+                    key,
+                    machine,
+                    key + " state machine is at index " + machine.appliedIndex()
+                            + " and has lost data that it had synced; delete the replica and add it again");
+        }
+        SessionsRecord checkpoint = recorded == null || behind ? new SessionsRecord(0, 0, new byte[0]) : recorded;
+        long high = machine.appliedIndex() + 1;
+        try {
+            SessionTable table = new SessionTable(checkpoint.table());
+            for (long next = Math.max(checkpoint.index() + 1, firstIndex); next < high; ) {
+                List<EntryBlock> blocks = store.read(key, next, high, READ_BYTES);
+                if (blocks.isEmpty()) {
+                    throw MachineOpener.refused(
+                            key, machine, key + " cannot rebuild its sessions: the log lacks entry " + next);
+                }
+                for (EntryBlock block : blocks) {
+                    table.replay(block, next, high);
+                    next = block.lastIndex() + 1;
+                }
+            }
+            machine.restoreSessions(table, Math.max(machine.appliedIndex(), checkpoint.index()));
+        } catch (LogDbException | IllegalArgumentException e) {
+            throw MachineOpener.refused(key, machine, key + " cannot rebuild its sessions: " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package io.flotilla.model;
+
+/**
+ * The replicated state of a group's optional features. It is part of the {@link Membership}, so it changes through
+ * membership entries and is included in snapshots.
+ *
+ * @param supported the feature bits that every member supports. They are recorded when the group first uses one of
+ *     them; from then on a host without them cannot join
+ * @param leaseMs the duration of the leader lease in milliseconds; 0 if lease reads are off
+ * @param destroyed whether this is the group's last membership: once it is committed, all replicas are deleted
+ */
+public record GroupFeatures(long supported, int leaseMs, boolean destroyed) {
+    /** Feature bit: client sessions. Hosts announce the same bits in their handshake. */
+    public static final long SESSIONS = 1L << 8;
+    /** Feature bit: leader leases. */
+    public static final long LEASES = 1L << 9;
+    /** Feature bit: witnesses. */
+    public static final long WITNESSES = 1L << 10;
+    /** Feature bit: destroying a group. */
+    public static final long DESTROY = 1L << 11;
+    /** The longest lease. An election can be delayed by this long. */
+    public static final int MAX_LEASE_MS = 60_000;
+    /** The state of a group that has used no optional feature. */
+    public static final GroupFeatures NONE = new GroupFeatures(0, 0, false);
+
+    /** @throws IllegalArgumentException if {@code leaseMs} is out of range */
+    public GroupFeatures {
+        if (leaseMs < 0 || leaseMs > MAX_LEASE_MS) {
+            throw new IllegalArgumentException("a lease must be 0 to " + MAX_LEASE_MS + " ms, not " + leaseMs);
+        }
+    }
+
+    /** Returns the feature bits of this release. */
+    public static long known() {
+        return SESSIONS | LEASES | WITNESSES | DESTROY;
+    }
+
+    /** Returns whether every member is recorded to support all of {@code bits}. */
+    public boolean supports(long bits) {
+        return (supported & bits) == bits;
+    }
+}

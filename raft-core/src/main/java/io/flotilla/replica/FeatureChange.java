@@ -1,0 +1,85 @@
+package io.flotilla.replica;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.LocalInput;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.Membership;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.request.FeatureRequest;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Records on the leader that a group uses a feature, provided that every member supports it. */
+final class FeatureChange {
+    private FeatureChange() {}
+
+    /** Takes the next step, and returns whether the caller has been answered. Call only after a commit barrier. */
+    static boolean advance(FeatureRequest request, RaftNode raft, ReplicaServices services, long nowNs) {
+        long feature = request.use().feature();
+        Membership membership = raft.committedMembership().membership();
+        GroupFeatures current = membership.features();
+        int leaseMs = feature == GroupFeatures.LEASES ? request.use().leaseMs() : current.leaseMs();
+        boolean destroy = feature == GroupFeatures.DESTROY;
+        if (!destroy
+                && leaseMs == current.leaseMs()
+                && (current.supports(feature) || feature == GroupFeatures.LEASES)) {
+            services.settle(() -> request.answer(null));
+            return true;
+        }
+        if (raft.role() != RoleKind.LEADER) {
+            services.fail(
+                    request,
+                    new FlotillaException.LeadershipLost(
+                            Outcome.UNKNOWN, "the leader of group " + request.groupId() + " changed; try again"));
+            return true;
+        }
+        FlotillaException refusal = unsupported(request.groupId(), membership, feature, services);
+        if (refusal != null) {
+            services.fail(request, refusal);
+            return true;
+        }
+        raft.step(new LocalInput.SetFeatures(new GroupFeatures(common(membership, services), leaseMs, destroy)), nowNs);
+        return false;
+    }
+
+    /** Returns the error that names a member without {@code feature}; null if all support it. */
+    static @Nullable FlotillaException unsupported(
+            long groupId, Membership membership, long feature, ReplicaServices services) {
+        for (String host : invitedHosts(membership)) {
+            if (!membership.features().supports(feature) && (services.featuresOf(host) & feature) == 0) {
+                return new FlotillaException.Unsupported("host " + host + ", a member of group " + groupId
+                        + ", is not known to support " + nameOf(feature) + "; upgrade and start it, or remove it");
+            }
+        }
+        return null;
+    }
+
+    /** The feature bits that every member supports. */
+    static long common(Membership membership, ReplicaServices services) {
+        return membership.features().supported()
+                | invitedHosts(membership).stream()
+                        .mapToLong(services::featuresOf)
+                        .reduce(GroupFeatures.known(), (a, b) -> a & b);
+    }
+
+    /** A learner without a recorded store has not been invited, and will be only if it has the group's features. */
+    private static List<String> invitedHosts(Membership membership) {
+        return membership.members().values().stream()
+                .filter(member -> member.role() != MemberRole.LEARNER || member.storeIncarnation() != 0)
+                .map(Member::hostId)
+                .toList();
+    }
+
+    private static String nameOf(long feature) {
+        if (feature == GroupFeatures.SESSIONS) {
+            return "sessions";
+        } else if (feature == GroupFeatures.LEASES) {
+            return "leases";
+        }
+        return feature == GroupFeatures.WITNESSES ? "witnesses" : "destroying groups";
+    }
+}

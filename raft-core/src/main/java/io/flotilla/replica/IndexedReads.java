@@ -1,0 +1,42 @@
+package io.flotilla.replica;
+
+import io.flotilla.request.ReadRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+
+/** Reads that know their index and wait only until it is applied. Owned by the step worker. */
+final class IndexedReads {
+    private final TreeMap<Long, List<ReadRequest>> byIndex = new TreeMap<>();
+    private int count;
+
+    void add(long index, ReadRequest read) {
+        byIndex.computeIfAbsent(index, key -> new ArrayList<>(1)).add(read);
+        count++;
+    }
+
+    int count() {
+        return count;
+    }
+
+    /** Removes and returns the reads whose index is at most {@code applied}. */
+    List<ReadRequest> take(long applied) {
+        if (count == 0 || byIndex.firstKey() > applied) {
+            return List.of();
+        }
+        List<ReadRequest> taken = byIndex.pollFirstEntry().getValue();
+        while (!byIndex.isEmpty() && byIndex.firstKey() <= applied) {
+            taken.addAll(byIndex.pollFirstEntry().getValue());
+        }
+        count -= taken.size();
+        return taken;
+    }
+
+    /** Moves the reads whose deadline has passed to {@code late}. */
+    void expire(long nowNs, List<ReadRequest> late) {
+        int before = late.size();
+        byIndex.values().forEach(reads -> reads.removeIf(read -> read.deadlineNs() - nowNs <= 0 && late.add(read)));
+        byIndex.values().removeIf(List::isEmpty);
+        count -= late.size() - before;
+    }
+}

@@ -1,0 +1,125 @@
+package io.flotilla.rsm;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryCursor;
+import io.flotilla.model.EntryKind;
+import io.flotilla.rsm.SessionTable.Verdict;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs before and after the state machine for a batch that has session entries: decides which commands run, then caches
+ * their results and answers the duplicates. Owned by the thread that applies entries.
+ */
+final class SessionFilter {
+    private final SessionTable table;
+    private final SessionResults cache;
+    private final EntryCursor cursor = new EntryCursor();
+    /** By position in the batch; valid for session entries only. */
+    private Verdict[] verdicts = {};
+
+    private long low;
+    private long high;
+
+    SessionFilter(SessionTable table) {
+        this.table = table;
+        this.cache = new SessionResults(table);
+    }
+
+    SessionTable table() {
+        return table;
+    }
+
+    /** Applies the session entries in {@code [from, to)} to the table. */
+    void decide(List<EntryBlock> blocks, long from, long to) {
+        low = from;
+        high = to;
+        if (verdicts.length < to - from) {
+            verdicts = new Verdict[(int) (to - from)];
+        }
+        for (int i = 0; i < blocks.size(); i++) {
+            EntryBlock block = blocks.get(i);
+            cursor.wrap(block);
+            while (block.kind() == EntryKind.SESSION && next()) {
+                verdicts[(int) (cursor.index() - low)] =
+                        table.apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.payloadLength());
+            }
+        }
+    }
+
+    /** Whether the session entry at {@code index} is a command for the state machine. */
+    boolean runs(long index) {
+        return verdicts[(int) (index - low)] == Verdict.RUN;
+    }
+
+    /** Caches new results, and reports the outcome of every entry to {@code results} unless that is null. */
+    void finish(List<EntryBlock> blocks, BlockCommands commands, ReplicaMachine.@Nullable Results results) {
+        for (int i = 0; i < blocks.size(); i++) {
+            EntryBlock block = blocks.get(i);
+            cursor.wrap(block);
+            while (next()) {
+                finishEntry(block, commands, results);
+            }
+        }
+    }
+
+    private void finishEntry(EntryBlock block, BlockCommands commands, ReplicaMachine.@Nullable Results results) {
+        long index = cursor.index();
+        Verdict verdict = block.kind() == EntryKind.SESSION ? verdicts[(int) (index - low)] : null;
+        if (verdict == Verdict.RUN) {
+            cache.add(
+                    sessionId(block),
+                    sequence(block),
+                    index,
+                    block.term(),
+                    commands.value(index),
+                    commands.data(index));
+        }
+        if (results == null) {
+            return;
+        }
+        if (verdict == Verdict.EXPIRED) {
+            results.onSkipped(
+                    index,
+                    null,
+                    new FlotillaException.SessionExpired(
+                            Outcome.UNKNOWN,
+                            "the session is closed or was evicted, or the command is outside its window of "
+                                    + Limits.SESSION_WINDOW
+                                    + "; an earlier attempt may have been applied; open a new session"));
+        } else if (verdict == Verdict.DUPLICATE) {
+            ProposalResult first = cache.find(sessionId(block), sequence(block));
+            results.onSkipped(
+                    index,
+                    first,
+                    first != null
+                            ? null
+                            : new FlotillaException.ResultUnavailable("command " + sequence(block) + " of session "
+                                    + sessionId(block) + " was applied earlier, and its result is no longer cached"));
+        } else {
+            results.onResult(index, commands.value(index), commands.data(index));
+        }
+    }
+
+    private long sessionId(EntryBlock block) {
+        return SessionEntry.sessionId(block.bytes(), cursor.payloadOffset());
+    }
+
+    private long sequence(EntryBlock block) {
+        return SessionEntry.sequence(block.bytes(), cursor.payloadOffset());
+    }
+
+    private boolean next() {
+        while (cursor.next()) {
+            if (cursor.index() >= low) {
+                return cursor.index() < high;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,149 @@
+package io.flotilla.rsm;
+
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryCursor;
+import io.flotilla.model.EntryKind;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import org.agrona.collections.Long2ObjectHashMap;
+
+/**
+ * The replicated deduplication state of a group's client sessions. It is a pure function of the log. Owned by the thread
+ * that applies entries.
+ *
+ * <p>Encoding, little endian, for each session: i64 id, i64 token, i64 index of its last use, i64 highest sequence
+ * number, i64 lowest needed sequence number, and one bit for each number in the window.
+ */
+public final class SessionTable {
+    private static final int WORDS = Limits.SESSION_WINDOW / Long.SIZE;
+    private static final int SESSION_BYTES = (5 + WORDS) * Long.BYTES;
+
+    /** What to do with a session entry. */
+    enum Verdict {
+        /** Pass the command to the state machine. */
+        RUN,
+        /** The command has run before. */
+        DUPLICATE,
+        /** The session is unknown, or the command is too old to tell whether it has run. */
+        EXPIRED,
+        /** A session was opened or closed. */
+        CONTROL
+    }
+
+    private static final class Session {
+        final long id;
+        final long token;
+        long lastUsedIndex;
+        long highest;
+        long lowestNeeded;
+        /** A ring of bits for the sequence numbers in {@code (highest - window, highest]}. */
+        final long[] executed = new long[WORDS];
+
+        Session(long id, long token, long lastUsedIndex) {
+            this.id = id;
+            this.token = token;
+            this.lastUsedIndex = lastUsedIndex;
+        }
+
+        Verdict admit(long sequence, long needed) {
+            if (sequence < 1 || sequence <= highest - Limits.SESSION_WINDOW) {
+                return Verdict.EXPIRED;
+            }
+            if (sequence <= highest && (executed[word(sequence)] & (1L << sequence)) != 0) {
+                return Verdict.DUPLICATE;
+            }
+            if (sequence < lowestNeeded) {
+                return Verdict.EXPIRED;
+            }
+            for (long skipped = sequence - 1;
+                    skipped > Math.max(highest, sequence - Limits.SESSION_WINDOW);
+                    skipped--) {
+                executed[word(skipped)] &= ~(1L << skipped);
+            }
+            executed[word(sequence)] |= 1L << sequence;
+            highest = Math.max(highest, sequence);
+            lowestNeeded = Math.max(lowestNeeded, needed);
+            return Verdict.RUN;
+        }
+
+        private static int word(long sequence) {
+            return (int) (sequence / Long.SIZE % WORDS);
+        }
+    }
+
+    private final Long2ObjectHashMap<Session> sessions = new Long2ObjectHashMap<>();
+
+    /** @throws IllegalArgumentException if {@code encoded} does not consist of whole sessions */
+    public SessionTable(byte[] encoded) {
+        if (encoded.length % SESSION_BYTES != 0) {
+            throw new IllegalArgumentException("a session table cannot have " + encoded.length + " bytes");
+        }
+        ByteBuffer in = ByteBuffer.wrap(encoded).order(ByteOrder.LITTLE_ENDIAN);
+        while (in.hasRemaining()) {
+            Session session = new Session(in.getLong(), in.getLong(), in.getLong());
+            session.highest = in.getLong();
+            session.lowestNeeded = in.getLong();
+            Arrays.setAll(session.executed, word -> in.getLong());
+            sessions.put(session.id, session);
+        }
+    }
+
+    byte[] encode() {
+        ByteBuffer out = ByteBuffer.allocate(sessions.size() * SESSION_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        sessions.values().stream()
+                .sorted(Comparator.comparingLong(session -> session.id))
+                .forEach(session -> {
+                    out.putLong(session.id).putLong(session.token).putLong(session.lastUsedIndex);
+                    out.putLong(session.highest).putLong(session.lowestNeeded);
+                    Arrays.stream(session.executed).forEach(out::putLong);
+                });
+        return out.array();
+    }
+
+    /** Applies the entries {@code [low, high)} of a block to the table only: the state machine already has them. */
+    public void replay(EntryBlock block, long low, long high) {
+        EntryCursor cursor = new EntryCursor();
+        cursor.wrap(block);
+        while (block.kind() == EntryKind.SESSION && cursor.next() && cursor.index() < high) {
+            if (cursor.index() >= low) {
+                apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.payloadLength());
+            }
+        }
+    }
+
+    Verdict apply(long index, byte[] bytes, int offset, int length) {
+        byte operation = SessionEntry.operation(bytes, offset, length);
+        if (operation == SessionEntry.OPEN) {
+            if (sessions.size() >= Limits.MAX_SESSIONS) {
+                sessions.remove(
+                        Collections.min(sessions.values(), Comparator.comparingLong(each -> each.lastUsedIndex)).id);
+            }
+            sessions.put(index, new Session(index, SessionEntry.token(bytes, offset), index));
+            return Verdict.CONTROL;
+        }
+        if (operation != SessionEntry.COMMAND && operation != SessionEntry.CLOSE) {
+            return Verdict.EXPIRED;
+        }
+        Session session = sessions.get(SessionEntry.sessionId(bytes, offset));
+        if (session == null || session.token != SessionEntry.token(bytes, offset)) {
+            return operation == SessionEntry.CLOSE ? Verdict.CONTROL : Verdict.EXPIRED;
+        }
+        if (operation == SessionEntry.CLOSE) {
+            sessions.remove(session.id);
+            return Verdict.CONTROL;
+        }
+        session.lastUsedIndex = index;
+        return session.admit(SessionEntry.sequence(bytes, offset), SessionEntry.lowestNeeded(bytes, offset));
+    }
+
+    /** Whether the client may still ask for the result of this command. */
+    boolean isNeeded(long sessionId, long sequence) {
+        Session session = sessions.get(sessionId);
+        return session != null && sequence >= session.lowestNeeded;
+    }
+}

@@ -1,0 +1,70 @@
+package io.flotilla.fleet;
+
+import static io.flotilla.fleet.Fleet.COMMAND;
+import static io.flotilla.fleet.Fleet.SHORT;
+import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.client.Session;
+import io.flotilla.host.ScriptedPeer;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.spi.TransportException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Features wait for the upgrade of every member, but not for members that are merely down. */
+class FeatureSupportTest {
+    private final Fleet fleet = new Fleet(IN_MEMORY).create(1, 3);
+
+    @Test
+    void olderMemberBlocksFeaturesAndCannotJoinOnceTheyAreUsed() throws TransportException {
+        var unused = new ScriptedPeer(fleet.stage, "h5");
+        NodeHost host = fleet.host(2);
+        fleet.await(host.groups().setMember(1, "h5", MemberSpec.learner(""), TIMEOUT));
+
+        for (CompletableFuture<?> call : List.of(
+                host.openSession(1, TIMEOUT),
+                host.groups().destroy(1, TIMEOUT),
+                host.groups().setLease(1, SHORT, TIMEOUT),
+                host.groups().setMember(1, "h4", MemberSpec.witness(""), TIMEOUT))) {
+            fleet.assertFails(call, FlotillaException.Unsupported.class, Outcome.NOT_APPLIED);
+        }
+        assertThat(host.info(1).membership().features()).isEqualTo(GroupFeatures.NONE);
+
+        fleet.await(host.removeMember(1, "h5", TIMEOUT));
+        fleet.await(host.openSession(1, TIMEOUT));
+        fleet.assertFails(
+                host.addMember(1, "h5", "", TIMEOUT), FlotillaException.Unsupported.class, Outcome.NOT_APPLIED);
+    }
+
+    @Test
+    void olderHostThatWasAddedBeforeItConnectedIsNotInvited() throws TransportException {
+        fleet.await(fleet.host(1).groups().setMember(1, "h5", MemberSpec.learner(""), TIMEOUT));
+        fleet.await(fleet.host(1).openSession(1, TIMEOUT));
+
+        var unused = new ScriptedPeer(fleet.stage, "h5");
+        fleet.stage.runFor(6_000);
+
+        assertThat(fleet.host(1).info(1).membership().members())
+                .extractingByKey(4L)
+                .returns(0L, Member::storeIncarnation);
+    }
+
+    @Test
+    void supportIsRememberedWhileAMemberIsDown() {
+        fleet.crash(3);
+        fleet.restart(1);
+        fleet.restart(2);
+
+        Session session = fleet.await(fleet.host(1).openSession(1, TIMEOUT));
+
+        assertThat(fleet.await(session.propose(COMMAND, TIMEOUT)).value()).isEqualTo(1);
+    }
+}

@@ -1,0 +1,146 @@
+package io.flotilla.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.ReplicaResolver;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.config.NodeHostConfig;
+import io.flotilla.host.HostCounter;
+import io.flotilla.sim.Stage;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Simulated hosts h1 to h5 whose resolvers accept every group. Each replica counts its commands. */
+final class Fleet {
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
+    static final Duration SHORT = Duration.ofMillis(300);
+    static final byte[] COMMAND = {1, 2, 3};
+
+    final Stage stage = new Stage(5, 11, EngineConfig.DEFAULT);
+    /** The state on disk, by "host/group". */
+    final Map<String, HostCounter> disks = new TreeMap<>();
+
+    private final StateMachineKind kind;
+    boolean cleanupFails;
+
+    Fleet(StateMachineKind kind) {
+        this(kind, (host, config) -> {});
+    }
+
+    /** Starts h1 to h4. */
+    Fleet(StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
+        this.kind = kind;
+        stage.configure(settings.andThen((host, config) -> config.resolver(new ReplicaResolver() {
+            @Override
+            public StateMachineFactory factory(long groupId) {
+                return disk(host, groupId).factory();
+            }
+
+            @Override
+            public void deleteState(long groupId, long replicaId) throws IOException {
+                if (cleanupFails) {
+                    throw new IOException("cannot delete");
+                }
+                disks.remove(host + "/" + groupId);
+            }
+        })));
+        IntStream.rangeClosed(1, 4).forEach(this::start);
+    }
+
+    HostCounter disk(String host, long group) {
+        return disks.computeIfAbsent(host + "/" + group, key -> new HostCounter(kind, 0));
+    }
+
+    NodeHost host(int host) {
+        return stage.host("h" + host);
+    }
+
+    void start(int host) {
+        assertThat(stage.start("h" + host)
+                        .groups()
+                        .startAll(group -> disk("h" + host, group).factory()))
+                .isEmpty();
+    }
+
+    void crash(int host) {
+        stage.crash("h" + host);
+    }
+
+    void restart(int host) {
+        crash(host);
+        start(host);
+    }
+
+    /** Creates a group on the first hosts, led by h1. */
+    Fleet create(long group, int voters) {
+        Map<Long, String> members = new TreeMap<>();
+        for (long id = 1; id <= voters; id++) {
+            members.put(id, "h" + id);
+        }
+        members.forEach((id, host) -> stage.host(host)
+                .startReplica(
+                        GroupConfig.founding(group, id, members),
+                        disk(host, group).factory()));
+        await(host(1).transferLeadership(group, 1, TIMEOUT));
+        members.values().forEach(host -> await(stage.host(host).ready(group, TIMEOUT)));
+        return this;
+    }
+
+    /** Drops all frames between two hosts without breaking their connections. */
+    void mute(int one, int other) {
+        stage.setLoss("h" + one, "h" + other, 100);
+        stage.setLoss("h" + other, "h" + one, 100);
+    }
+
+    ProposalResult write(int host) {
+        return await(host(host).propose(1, COMMAND, TIMEOUT));
+    }
+
+    @Nullable
+    Object count(int host) {
+        return await(host(host).read(1, "count", TIMEOUT));
+    }
+
+    /** Compacts the log of group 1 on these hosts. */
+    void compact(int... hosts) {
+        for (int host : hosts) {
+            count(host);
+            await(host(host).snapshot(1, TIMEOUT));
+            until(() -> host(host).info(1).firstIndex() > 2);
+        }
+    }
+
+    void until(BooleanSupplier condition) {
+        assertThat(stage.runUntil(condition, 30_000))
+                .as(() -> stage.hosts().values().stream()
+                        .map(NodeHost::status)
+                        .toList()
+                        .toString())
+                .isTrue();
+    }
+
+    <T> T await(CompletableFuture<T> future) {
+        until(future::isDone);
+        return future.join();
+    }
+
+    void assertFails(CompletableFuture<?> future, Class<? extends FlotillaException> type, Outcome outcome) {
+        assertThat(await(future.<Throwable>handle((value, cause) -> cause)))
+                .isInstanceOfSatisfying(
+                        type, failure -> assertThat(failure.outcome()).isEqualTo(outcome));
+    }
+}
