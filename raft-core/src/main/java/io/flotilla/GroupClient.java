@@ -1,0 +1,200 @@
+package io.flotilla;
+
+import io.flotilla.client.Session;
+import io.flotilla.client.SessionCommand;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A typed view of one group, with commands {@code C}, queries {@code Q} and results {@code R}. It works on any host;
+ * only {@link #readAtIndex} and {@link #staleRead} need a local replica. Immutable, thread safe and cheap to create.
+ *
+ * <pre>{@code
+ * GroupClient<Transfer, Integer, Statement> book = GroupClient.of(host, groupId, codec);
+ * long index = book.propose(transfer, timeout).join().index();
+ * Statement statement = book.readAtIndex(index, account, timeout).join();
+ * }</pre>
+ *
+ * <p>The state machine, of any kind, receives queries as {@code byte[]}. It returns encoded results from {@code lookup}
+ * and in {@link io.flotilla.statemachine.Result#data}; null is decoded as an empty array. {@link TypedStateMachine}
+ * does these conversions for in-memory state.
+ *
+ * <p>Futures behave as those of {@link NodeHost}, and fail with the same exceptions. Encoding runs on the calling
+ * thread, and decoding runs as a callback. A codec failure is reported as follows:
+ *
+ * <ul>
+ *   <li>encoding: {@link FlotillaException.InvalidRequest}, and nothing is sent;
+ *   <li>decoding a command's result: {@link FlotillaException.ResultUnavailable}, with {@link Outcome#APPLIED};
+ *   <li>decoding a query's result: {@link FlotillaException.LookupFailed}.
+ * </ul>
+ */
+public final class GroupClient<C, Q, R> {
+    private final NodeHost host;
+    private final long groupId;
+    private final GroupCodec<C, Q, R> codec;
+
+    /**
+     * An applied command.
+     *
+     * @param index its log index, for {@link GroupClient#readAtIndex}
+     * @param result the state machine's result
+     */
+    public record Applied<R>(long index, R result) {}
+
+    private GroupClient(NodeHost host, long groupId, GroupCodec<C, Q, R> codec) {
+        this.host = Objects.requireNonNull(host, "host");
+        this.groupId = groupId;
+        this.codec = Objects.requireNonNull(codec, "codec");
+    }
+
+    /** Returns a client of a group, without checking that the group exists. The caller still owns {@code host}. */
+    public static <C, Q, R> GroupClient<C, Q, R> of(NodeHost host, long groupId, GroupCodec<C, Q, R> codec) {
+        return new GroupClient<>(host, groupId, codec);
+    }
+
+    /** Returns the group of this client. */
+    public long groupId() {
+        return groupId;
+    }
+
+    /** Proposes a command once; see {@link NodeHost#propose(long, byte[], Duration)}. */
+    public CompletableFuture<Applied<R>> propose(C command, Duration timeout) {
+        return call(() -> host.propose(groupId, encode(codec.commands(), command), timeout), this::applied);
+    }
+
+    /** Opens a session for the methods below; see {@link NodeHost#openSession}. The caller closes it. */
+    public CompletableFuture<Session> openSession(Duration timeout) {
+        return host.openSession(groupId, timeout);
+    }
+
+    /**
+     * Proposes a command with retries, to be applied at most once; see {@link Session#propose(byte[], Duration)}.
+     *
+     * @return fails with {@link FlotillaException.InvalidRequest} if the session belongs to another group
+     */
+    public CompletableFuture<Applied<R>> propose(Session session, C command, Duration timeout) {
+        return call(() -> session.propose(encodeFor(session, command), timeout), this::applied);
+    }
+
+    /**
+     * Prepares a command for {@link #submit} without proposing it; see {@link Session#prepare}.
+     *
+     * @throws FlotillaException.InvalidRequest if the codec fails, or the session belongs to another group
+     */
+    public SessionCommand prepare(Session session, C command) {
+        return session.prepare(encodeFor(session, command));
+    }
+
+    /**
+     * Proposes or repeats a command that was prepared on any host. It is applied at most once; see
+     * {@link NodeHost#propose(SessionCommand, Duration)}.
+     *
+     * @return fails with {@link FlotillaException.InvalidRequest} if the command belongs to another group
+     */
+    public CompletableFuture<Applied<R>> submit(SessionCommand command, Duration timeout) {
+        return call(
+                () -> {
+                    requireGroup(command.groupId());
+                    return host.propose(command, timeout);
+                },
+                this::applied);
+    }
+
+    /** Performs a linearizable read; see {@link NodeHost#read}. */
+    public CompletableFuture<R> read(Q query, Duration timeout) {
+        return call(() -> host.read(groupId, encode(codec.queries(), query), timeout), this::answer);
+    }
+
+    /** Reads under the leader's lease if it has one; see {@link Reads#withLease}. */
+    public CompletableFuture<R> readWithLease(Q query, Duration timeout) {
+        return call(() -> host.reads().withLease(groupId, encode(codec.queries(), query), timeout), this::answer);
+    }
+
+    /** Reads the local replica once it has applied {@code index}; see {@link Reads#atIndex}. */
+    public CompletableFuture<R> readAtIndex(long index, Q query, Duration timeout) {
+        return call(() -> host.reads().atIndex(groupId, index, encode(codec.queries(), query), timeout), this::answer);
+    }
+
+    /** Reads the local replica on the calling thread, and throws any failure; see {@link NodeHost#staleRead}. */
+    public R staleRead(Q query) {
+        return answer(host.staleRead(groupId, encode(codec.queries(), query)));
+    }
+
+    /** Like {@code thenApply}, but does not wrap failures, and passes cancellation on so that retries end. */
+    private static <A extends @Nullable Object, B> CompletableFuture<B> call(
+            Supplier<CompletableFuture<A>> request, Function<A, B> decoder) {
+        CompletableFuture<A> source;
+        try {
+            source = request.get();
+        } catch (FlotillaException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        CompletableFuture<B> target = source.newIncompleteFuture(); // keeps the check for WouldDeadlock
+        var unused = source.whenComplete((value, failure) -> {
+            if (failure != null) {
+                target.completeExceptionally(failure);
+                return;
+            }
+            try {
+                target.complete(decoder.apply(value));
+            } catch (FlotillaException e) {
+                target.completeExceptionally(e);
+            }
+        });
+        var unusedToo = target.whenComplete((value, failure) -> source.cancel(false));
+        return target;
+    }
+
+    private byte[] encodeFor(Session session, C command) {
+        requireGroup(session.groupId());
+        return encode(codec.commands(), command);
+    }
+
+    private void requireGroup(long sessionGroupId) {
+        if (sessionGroupId != groupId) {
+            throw new FlotillaException.InvalidRequest("the session belongs to group " + sessionGroupId + ", not "
+                    + groupId + "; use a client of that group");
+        }
+    }
+
+    private <T> byte[] encode(Codec<T> encoder, T value) {
+        Objects.requireNonNull(value, "command or query");
+        try {
+            return Objects.requireNonNull(encoder.encode(value), "the codec returned null");
+        } catch (Exception e) {
+            throw new FlotillaException.InvalidRequest(
+                    "cannot encode a " + value.getClass().getName() + " for group " + groupId + ": " + e, e);
+        }
+    }
+
+    private Applied<R> applied(ProposalResult result) {
+        try {
+            return new Applied<>(result.index(), decode(result.data()));
+        } catch (Throwable e) { // even an Error must complete the future
+            throw new FlotillaException.ResultUnavailable("the command was applied at index " + result.index()
+                    + " of group " + groupId + ", but its result cannot be decoded: " + e
+                    + "; do not propose it again");
+        }
+    }
+
+    private R answer(@Nullable Object answer) {
+        try {
+            return decode(answer);
+        } catch (Throwable e) { // even an Error must complete the future
+            throw new FlotillaException.LookupFailed(e);
+        }
+    }
+
+    private R decode(@Nullable Object result) throws Exception {
+        if (result != null && !(result instanceof byte[])) {
+            throw new IllegalArgumentException(
+                    "it returned a " + result.getClass().getName() + "; a GroupClient needs a byte[]");
+        }
+        byte[] bytes = result == null ? new byte[0] : (byte[]) result;
+        return Objects.requireNonNull(codec.results().decode(bytes), "the codec returned null");
+    }
+}

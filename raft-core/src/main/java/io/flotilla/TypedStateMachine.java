@@ -1,0 +1,46 @@
+package io.flotilla;
+
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.StateMachine;
+import java.util.Objects;
+
+/**
+ * An in-memory {@link StateMachine} for the commands and queries of a {@link GroupClient}. The threading and
+ * determinism rules of that interface apply.
+ *
+ * <p>If the codec fails on a command or its result, the replica is quarantined. Skipping the command would let replicas
+ * with different codec versions diverge, so upgrade every host before proposing a new kind of command. If the codec
+ * fails on a query, only that read fails.
+ */
+public abstract class TypedStateMachine<C, Q, R> implements StateMachine {
+    private final GroupCodec<C, Q, R> codec;
+
+    protected TypedStateMachine(GroupCodec<C, Q, R> codec) {
+        this.codec = Objects.requireNonNull(codec, "codec");
+    }
+
+    /**
+     * Applies the committed command at log position {@code index}. To reject a command, return a result that says so:
+     * an exception quarantines the replica.
+     */
+    protected abstract R apply(C command, long index) throws Exception;
+
+    /** Answers a query without changing the state. The result is encoded before the next command is applied. */
+    protected abstract R query(Q query) throws Exception;
+
+    @Override
+    public final Result update(Command command) throws Exception {
+        R result = apply(codec.commands().decode(command.copyBytes()), command.index());
+        return Result.of(codec.results().encode(result));
+    }
+
+    @Override
+    public final Object lookup(Object query) throws Exception {
+        if (!(query instanceof byte[] bytes)) {
+            throw new IllegalArgumentException(
+                    "the query is a " + query.getClass().getName() + ", not a byte[]; read through a GroupClient");
+        }
+        return codec.results().encode(query(codec.queries().decode(bytes)));
+    }
+}
