@@ -36,7 +36,7 @@ use_example() {
   touch "$stamp.new" # what changes during the build is built next time
   local each log=$module/target/build.log started=$SECONDS
   # The marker makes the next normal build recompile the module with all checks (profile after-launch).
-  for each in statemachine raft-core raft-logdb raft-transport "examples/$name" "${@/#/examples/}"; do
+  for each in statemachine raft-core raft-core/micrometer raft-logdb raft-transport "examples/$name" "${@/#/examples/}"; do
     mkdir -p "$root/$each/target"
     touch "$root/$each/target/.unchecked"
   done

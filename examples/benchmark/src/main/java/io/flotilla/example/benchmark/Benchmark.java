@@ -64,8 +64,7 @@ public final class Benchmark {
                 .withWorkers(options.stepWorkers(), options.applyWorkers())
                 .withApplyWithStep(options.applyWithStep())
                 .withHostOnEventLoop(options.eventLoop());
-        try (Cluster cluster =
-                Cluster.start(options.directory(), options.groups(), engine, Wiring.real(), options.onDisk())) {
+        try (Cluster cluster = Cluster.start(options, engine, Wiring.real())) {
             line.put("start_ms", millisSince(begin));
             boolean led = Leaders.await(cluster, options.groups(), LEADERS_MS);
             line.put("all_leaders_ms", led ? millisSince(begin) : null);
@@ -79,7 +78,9 @@ public final class Benchmark {
                 return Leaders.await(cluster, options.groups(), 0);
             }
             line.put("unbalanced", Leaders.spread(cluster, options.groups(), SPREAD_MS));
+            cluster.enableFeatures(options);
             boolean agree = new LoadRun(options, cluster, cluster::fsyncs, cluster::quorumRounds).run(line);
+            line.put("metered_requests", cluster.meteredRequests());
             line.put("store_mb", cluster.fileBytes() / KIB / KIB);
             putMemory();
             return agree;
@@ -133,7 +134,10 @@ public final class Benchmark {
                 .put("apply_workers", options.applyWorkers())
                 .put("apply_with_step", options.applyWithStep())
                 .put("event_loop", options.eventLoop())
-                .put("machine", options.onDisk() ? "disk" : "memory");
+                .put("machine", options.onDisk() ? "disk" : "memory")
+                .put("sessions", options.sessions())
+                .put("metrics", options.metrics())
+                .put("lease", options.lease());
         putSurroundings(line);
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.example.benchmark;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
+import io.flotilla.client.Session;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -23,20 +24,33 @@ import org.jspecify.annotations.Nullable;
 final class Cluster implements Target, AutoCloseable {
     private static final String DEPLOYMENT = "benchmark";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration LEASE = Duration.ofMillis(500);
 
     private final List<NodeHost> hosts = new ArrayList<>();
     /** State machines by group and replica. */
     private final Map<Long, CountingMachine> machines = new ConcurrentHashMap<>();
 
-    private Cluster() {}
+    private final @Nullable ScrapedMetrics metrics;
+    /** Sessions by group; empty for plain writes. Set before the load starts, like {@link #leaseReads}. */
+    private final List<Session> sessions = new ArrayList<>();
 
-    /** Opens the hosts and starts their replicas of {@code groups} groups, each host in a thread of its own, with state
-     * machines on disk or in memory. Blocks. */
-    static Cluster start(Path directory, int groups, EngineConfig engine, Wiring wiring, boolean onDisk) {
-        Cluster cluster = open(directory, REPLICAS, engine, wiring);
+    private boolean leaseReads;
+
+    private Cluster(@Nullable ScrapedMetrics metrics) {
+        this.metrics = metrics;
+    }
+
+    /** Opens the hosts and starts their replicas, each host in its own thread. Blocks. */
+    static Cluster start(Options options, EngineConfig engine, Wiring wiring) {
+        Path directory = options.directory();
+        Cluster cluster = new Cluster(options.metrics() ? new ScrapedMetrics() : null);
         try {
+            cluster.openHosts(directory, REPLICAS, engine, wiring);
             cluster.startGroups(
-                    0, groups, UnaryOperator.identity(), onDisk ? cluster.onDisk(directory) : cluster.inMemory());
+                    0,
+                    options.groups(),
+                    UnaryOperator.identity(),
+                    options.onDisk() ? cluster.onDisk(directory) : cluster.inMemory());
             return cluster;
         } catch (RuntimeException e) {
             cluster.close();
@@ -46,7 +60,7 @@ final class Cluster implements Target, AutoCloseable {
 
     /** Opens {@code count} hosts that know one another and have no groups yet. */
     static Cluster open(Path directory, int count, EngineConfig engine, Wiring wiring) {
-        Cluster cluster = new Cluster();
+        Cluster cluster = new Cluster(null);
         try {
             cluster.openHosts(directory, count, engine, wiring);
             return cluster;
@@ -82,6 +96,25 @@ final class Cluster implements Target, AutoCloseable {
         started.forEach(CompletableFuture::join);
     }
 
+    /** Opens sessions on the leaders' hosts, or sets leases, if requested. Call once leaders are spread. Blocks. */
+    void enableFeatures(Options options) {
+        for (int group = 0; group < options.groups(); group++) {
+            NodeHost host = hosts.get(Math.max(0, leader(group)));
+            if (options.sessions()) {
+                sessions.add(host.openSession(groupId(group), TIMEOUT).join());
+            }
+            if (options.lease()) {
+                host.groups().setLease(groupId(group), LEASE, TIMEOUT).join();
+            }
+        }
+        leaseReads = options.lease();
+    }
+
+    /** The requests that the metrics have counted, including the warm-up; 0 if metrics are off. */
+    long meteredRequests() {
+        return metrics == null ? 0 : metrics.requests();
+    }
+
     /** Machines that count in memory. */
     StateMachineFactory inMemory() {
         return StateMachineFactory.concurrent(this::machine);
@@ -100,12 +133,16 @@ final class Cluster implements Target, AutoCloseable {
 
     @Override
     public CompletableFuture<ProposalResult> propose(int group, int replica, byte[] payload) {
-        return hosts.get(replica).propose(groupId(group), payload, TIMEOUT);
+        return sessions.isEmpty()
+                ? hosts.get(replica).propose(groupId(group), payload, TIMEOUT)
+                : sessions.get(group).propose(payload, TIMEOUT);
     }
 
     @Override
     public CompletableFuture<@Nullable Object> read(int group, int replica) {
-        return hosts.get(replica).read(groupId(group), this, TIMEOUT);
+        return leaseReads
+                ? hosts.get(replica).reads().withLease(groupId(group), this, TIMEOUT)
+                : hosts.get(replica).read(groupId(group), this, TIMEOUT);
     }
 
     @Override
@@ -139,6 +176,9 @@ final class Cluster implements Target, AutoCloseable {
     /** Closes the hosts, the last one first. Blocks, bounded in time. */
     @Override
     public void close() {
+        if (metrics != null) {
+            metrics.close();
+        }
         for (int i = hosts.size() - 1; i >= 0; i--) {
             hosts.get(i).close();
         }
@@ -148,11 +188,11 @@ final class Cluster implements Target, AutoCloseable {
         Map<String, String> addresses = new TreeMap<>();
         for (int i = 0; i < count; i++) {
             String hostId = hostId(i);
-            NodeHost host = NodeHost.open(NodeHostConfig.builder(
+            NodeHostConfig.Builder config = NodeHostConfig.builder(
                             DEPLOYMENT, hostId, directory.resolve(hostId), wiring.logDb(), wiring.transport())
                     .listenAddress("127.0.0.1:0")
-                    .engine(engine)
-                    .build());
+                    .engine(engine);
+            NodeHost host = metrics == null ? NodeHost.open(config.build()) : metrics.open(hostId, config);
             hosts.add(host);
             addresses.put(hostId, host.localAddress());
         }

@@ -1,5 +1,6 @@
 package io.flotilla.example.benchmark;
 
+import io.flotilla.config.Limits;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param applyWithStep run the counting machine, which never blocks, on the step worker's thread
  * @param eventLoop run step workers on the transport's event loop
  * @param onDisk the counting machine keeps its count on disk, so that logs are compacted behind it
+ * @param sessions write through one client session per group
+ * @param metrics publish every host's metrics through the Micrometer binder
+ * @param lease read with a leader lease instead of ReadIndex
  * @param directory where the hosts keep their stores; removed before and after the run
  * @param recording where to write a flight recording of the measured interval; null for none
  */
@@ -33,6 +37,9 @@ record Options(
         boolean applyWithStep,
         boolean eventLoop,
         boolean onDisk,
+        boolean sessions,
+        boolean metrics,
+        boolean lease,
         Path directory,
         @Nullable Path recording) {
     static final String USAGE = """
@@ -47,6 +54,9 @@ record Options(
               --apply-with-step=true   run the state machine on the protocol thread
               --event-loop=true   run the protocol on the transport's event loop
               --machine=disk      disk: on-disk state machine with log compaction; memory: no compaction
+              --sessions=false    write through one client session per group
+              --metrics=false     record metrics with the Micrometer binder and scrape them every second
+              --lease=false       read with a 500 ms leader lease
               --dir=DIR           data directory on the disk to measure; deleted before and after the run
               --jfr=FILE          flight recording of the measured interval
             """;
@@ -75,9 +85,22 @@ record Options(
                 flags.truth("apply-with-step", true),
                 flags.truth("event-loop", true),
                 flags.choice("machine", "disk", "memory"),
+                flags.truth("sessions", false),
+                flags.truth("metrics", false),
+                flags.truth("lease", false),
                 Path.of(flags.text("dir", "examples/target/benchmark")).toAbsolutePath(),
                 recording.isEmpty() ? null : Path.of(recording).toAbsolutePath());
         flags.requireAllUsed();
+        if (options.sessions && workload != Workload.WRITE) {
+            throw new IllegalArgumentException("--sessions=true needs the write workload, not " + workload.label());
+        }
+        if (options.sessions && options.window > Limits.SESSION_WINDOW) {
+            throw new IllegalArgumentException(
+                    "--sessions=true needs a --window of at most " + Limits.SESSION_WINDOW + ", not " + options.window);
+        }
+        if (options.lease && workload != Workload.READ) {
+            throw new IllegalArgumentException("--lease=true needs the read workload, not " + workload.label());
+        }
         return options;
     }
 }

@@ -6,6 +6,7 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.spi.LogDbFactory;
 import io.flotilla.testkit.InMemoryDisk;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,23 +37,50 @@ final class ClusterTest {
         assertThat(run.number("quorum_rounds").orElseThrow()).isPositive();
     }
 
-    private RunLine measure(Workload workload, Path directory) throws InterruptedException {
-        Options options = Options.parse(List.of(
+    @Test
+    void sessionWritesReachTheLogAndTheMetrics(@TempDir Path directory) throws InterruptedException {
+        RunLine run = measure(Workload.WRITE, directory, "--sessions=true", "--metrics=true", "--machine=memory");
+        assertThat(run.json()).contains("\"errors\":0,", "\"last_entry\":\"SESSION_COMMAND\"");
+        assertThat(run.number("metered").orElseThrow())
+                .isPositive()
+                .isGreaterThanOrEqualTo(run.number("ops").orElseThrow());
+    }
+
+    @Test
+    void leaseReadsNeedFewQuorumRounds(@TempDir Path directory) throws InterruptedException {
+        RunLine run = measure(Workload.READ, directory, "--lease=true", "--window=1");
+        assertThat(run.json()).contains("\"errors\":0,");
+        assertThat(run.number("quorum_rounds").orElseThrow())
+                .isLessThan(run.number("ops").orElseThrow() / 4);
+    }
+
+    private RunLine measure(Workload workload, Path directory, String... flags) throws InterruptedException {
+        List<String> arguments = new ArrayList<>(List.of(
                 workload.label(),
                 "--groups=" + GROUPS,
                 "--window=4",
                 "--warmup=0",
                 "--seconds=1",
                 "--dir=" + directory));
+        arguments.addAll(List.of(flags));
+        Options options = Options.parse(arguments);
         LogDbFactory stores = path ->
                 disks.computeIfAbsent(path, unused -> new InMemoryDisk()).open();
         EngineConfig engine = EngineConfig.DEFAULT.withApplyWithStep(true);
         JsonLine line = new JsonLine();
-        try (Cluster cluster = Cluster.start(directory, GROUPS, engine, new Wiring(stores, Wiring.tcp()), true)) {
+        try (Cluster cluster = Cluster.start(options, engine, new Wiring(stores, Wiring.tcp()))) {
             assertThat(Leaders.await(cluster, GROUPS, PATIENCE_MS)).isTrue();
             assertThat(Leaders.spread(cluster, GROUPS, PATIENCE_MS)).isZero();
+            cluster.enableFeatures(options);
             assertThat(new LoadRun(options, cluster, cluster::fsyncs, cluster::quorumRounds).run(line))
                     .isTrue();
+            line.put("metered", cluster.meteredRequests());
+            if (options.sessions()) {
+                long last = cluster.host(0).info(1).appliedIndex();
+                line.put(
+                        "last_entry",
+                        cluster.host(0).reads().log(1, last, 1).get(0).type().name());
+            }
         }
         return new RunLine(line.toString());
     }

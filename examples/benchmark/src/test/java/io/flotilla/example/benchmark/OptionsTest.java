@@ -32,6 +32,16 @@ final class OptionsTest {
     }
 
     @Test
+    void featuresThatTheWorkloadCannotUseAreRefused() {
+        assertThatThrownBy(() -> Options.parse(List.of("read", "--sessions=true")))
+                .hasMessageContaining("write workload");
+        assertThatThrownBy(() -> Options.parse(List.of("write", "--lease=true")))
+                .hasMessageContaining("read workload");
+        assertThatThrownBy(() -> Options.parse(List.of("write", "--sessions=true", "--window=1025")))
+                .hasMessageContaining("at most 1024");
+    }
+
+    @Test
     void mistakesAreNamed() {
         assertThatThrownBy(() -> Options.parse(List.of())).hasMessageContaining("write, read or idle");
         assertThatThrownBy(() -> Options.parse(List.of("scan"))).hasMessageContaining("\"scan\"");
