@@ -264,6 +264,9 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             if (request == null) {
                 break;
             }
+            if (groups.find(request.groupId()) == null) {
+                drainOrders(); // the caller may have started the replica since this iteration took its commands
+            }
             request.start(timers.nowNs());
             if (!early.queue(request)) {
                 place(request);
