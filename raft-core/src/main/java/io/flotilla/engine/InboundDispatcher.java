@@ -243,6 +243,7 @@ final class InboundDispatcher implements TransportListener {
 
     private void onHostMessage(String from, HostMessage message) {
         if (message instanceof HostMessage.Pinned pinned) {
+            engine.pins().onKnownBy(from);
             engine.onPinnedBy(from, pinned.storeIncarnation());
         } else if (message instanceof HostMessage.StoreAt at) {
             engine.stores().onStoreAt(from, at.point());

@@ -34,6 +34,9 @@ public final class PeerIncarnations {
     /** The feature bits of each host's last handshake, also from before a restart. */
     private final Map<String, Long> featuresByHost = new TreeMap<>();
 
+    /** Hosts that have pinned any store of this host, possibly one from before a wipe. */
+    private final Set<String> knownBy = new TreeSet<>();
+
     private final PeerLoads loads = new PeerLoads();
 
     private volatile boolean allAreNew = true;
@@ -171,6 +174,16 @@ public final class PeerIncarnations {
     /** A host says that it has pinned our store; true if that is news about the present one. */
     public synchronized boolean wasPinnedBy(String hostId, long incarnation) {
         return incarnation == ownIncarnation && pinnedBy.get(hostId) == null;
+    }
+
+    /** Notes that a host has pinned some store of this host. */
+    public synchronized void onKnownBy(String hostId) {
+        knownBy.add(hostId);
+    }
+
+    /** Whether a host accepts requests from this one. It drops them until it has pinned some store of this host. */
+    public synchronized boolean acceptsRequests(String hostId) {
+        return knownBy.contains(hostId) || pinnedBy.containsKey(hostId);
     }
 
     /** That a host has pinned our store is on disk. */

@@ -208,7 +208,7 @@ public final class RemoteGroupRouter {
     private boolean takesProposals(String leaderHost) {
         return !leaderHost.isEmpty()
                 && !peers.pins().isOwn(leaderHost)
-                && (peers.pins().missing(List.of(leaderHost)).isEmpty()
+                && (peers.pins().acceptsRequests(leaderHost)
                         || !isConnected(peers.transport().connections().get(leaderHost)));
     }
 
