@@ -53,10 +53,16 @@ public final class GroupCallServer {
         return Futures.relay(answer, new CompletableFuture<>());
     }
 
-    private static FlotillaException forCaller(long groupId, FlotillaException failure) {
+    private FlotillaException forCaller(long groupId, FlotillaException failure) {
         if (failure instanceof FlotillaException.UnknownGroup
                 || (failure instanceof FlotillaException.Stopped && failure.outcome() == Outcome.NOT_APPLIED)) {
             return new FlotillaException.NoLeader(groupId);
+        }
+        if (failure instanceof FlotillaException.Unavailable
+                && failure.outcome() == Outcome.NOT_APPLIED
+                && !requests.hasData(groupId)) {
+            return new FlotillaException.NoLeader(
+                    groupId); // this replica was removed, so the caller tries the next leader
         }
         if (failure instanceof FlotillaException.LeadershipLost && failure.outcome() == Outcome.NOT_APPLIED) {
             // A failed transfer. The caller's host would repeat it, and each attempt blocks writes.

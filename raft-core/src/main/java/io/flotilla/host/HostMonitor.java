@@ -100,10 +100,8 @@ public final class HostMonitor implements EngineAgent {
                 .toList()) {
             standings.remove(group);
             reported.remove(group);
-            if (engine.destroyed().contains(group)) {
-                tell(each -> each.onGroupDestroyed(group));
-            }
         }
+        engine.destroyed().takeUnreported().forEach(group -> tell(each -> each.onGroupDestroyed(group)));
         boolean full = engine.isStoreFull();
         if (full != isFull) {
             isFull = full;

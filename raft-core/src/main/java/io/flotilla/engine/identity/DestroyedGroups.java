@@ -1,12 +1,15 @@
 package io.flotilla.engine.identity;
 
 import io.flotilla.codec.StoredRecord.RemovedRecord;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.agrona.collections.Long2LongHashMap;
 
 /** The tombstones of destroyed groups that had a replica on this host. Thread safe. */
 public final class DestroyedGroups {
     private final Long2LongHashMap uids = new Long2LongHashMap(0);
+    private final List<Long> unreported = new ArrayList<>();
 
     public DestroyedGroups(Map<String, byte[]> records) {
         records.forEach((key, bytes) -> {
@@ -18,7 +21,16 @@ public final class DestroyedGroups {
     }
 
     public synchronized void add(long groupId, long groupUid) {
-        uids.put(groupId, groupUid);
+        if (uids.put(groupId, groupUid) == 0) {
+            unreported.add(groupId);
+        }
+    }
+
+    /** Returns the groups that were destroyed since the last call. */
+    public synchronized List<Long> takeUnreported() {
+        List<Long> taken = List.copyOf(unreported);
+        unreported.clear();
+        return taken;
     }
 
     /** The uid of the destroyed group with this id; 0 if there is none. */
