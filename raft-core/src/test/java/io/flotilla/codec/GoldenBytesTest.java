@@ -27,13 +27,9 @@ import io.flotilla.model.Message.VoteResponse;
 import io.flotilla.model.MessageKind;
 import io.flotilla.model.StorePoint;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -51,7 +47,7 @@ class GoldenBytesTest {
     private static final String FILE = "golden-v1.txt";
 
     @TestFactory
-    Stream<DynamicTest> bytesAreAsReleased() throws IOException {
+    Stream<DynamicTest> bytesAreAsReleased() {
         Map<String, String> released = released();
         return encoded().entrySet().stream()
                 .map(entry -> DynamicTest.dynamicTest(
@@ -60,7 +56,7 @@ class GoldenBytesTest {
     }
 
     @Test
-    void nothingThatWasReleasedIsMissing() throws IOException {
+    void nothingThatWasReleasedIsMissing() {
         assertThat(encoded().keySet())
                 .containsExactlyInAnyOrderElementsOf(released().keySet());
     }
@@ -238,20 +234,9 @@ class GoldenBytesTest {
                 new TreeSet<>(List.of(1L, 5L)));
     }
 
-    private static Map<String, String> released() throws IOException {
+    private static Map<String, String> released() {
         Map<String, String> released = new TreeMap<>();
-        try (InputStream in =
-                Objects.requireNonNull(GoldenBytesTest.class.getResourceAsStream(FILE), "no resource " + FILE)) {
-            new String(in.readAllBytes(), StandardCharsets.UTF_8)
-                    .lines()
-                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
-                    .forEach(line -> {
-                        int colon = line.indexOf(':');
-                        released.put(
-                                line.substring(0, colon),
-                                line.substring(colon + 1).replace(" ", ""));
-                    });
-        }
+        GoldenFile.read(FILE).forEach((name, bytes) -> released.put(name, hex(bytes)));
         return released;
     }
 

@@ -14,6 +14,7 @@ import io.flotilla.codec.StoredRecord.QuarantineRecord;
 import io.flotilla.codec.StoredRecord.SeenRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.Limits;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
@@ -38,7 +39,8 @@ class StoredProperties {
     @Property(tries = 500)
     void aMembershipIsReadAsItWasWritten(@ForAll long seed) {
         Membership plain = membership(seed);
-        for (Membership membership : List.of(plain, detailed(plain, new Random(seed)))) {
+        for (Membership membership :
+                List.of(plain, detailed(plain, new Random(seed)), withFeatures(plain, new Random(seed)))) {
             byte[] bytes = MembershipCodec.encode(membership);
             assertThat(MembershipCodec.decode(bytes)).isEqualTo(membership);
             assertThat(MembershipCodec.encode(MembershipCodec.decode(bytes))).isEqualTo(bytes);
@@ -57,7 +59,7 @@ class StoredProperties {
     @Property(tries = 2_000)
     void anyBytesAreAMembershipOrCorrupt(@ForAll byte[] bytes, @ForAll boolean rightVersion) {
         if (rightVersion && bytes.length > 0) {
-            bytes[0] = (byte) (1 + bytes.length % 2);
+            bytes[0] = (byte) (1 + bytes.length % MembershipCodec.FEATURES_VERSION);
         }
         try {
             assertThat(MembershipCodec.encode(MembershipCodec.decode(bytes))).isEqualTo(bytes);
@@ -131,6 +133,7 @@ class StoredProperties {
                 new AddressRecord(name(random)),
                 new QuarantineRecord(number, -number, name(random)),
                 new PinRecord(name(random), number),
+                new StoredRecord.FeaturesRecord(name(random), number),
                 new PinnedByRecord(name(random), number),
                 new OpeningRecord(new StorePoint(number, -number, 1, 2)),
                 new SeenRecord(name(random), new StorePoint(number, 1, -number, 2)),
@@ -164,6 +167,14 @@ class StoredProperties {
             members.put(id, new Member(host, address, random.nextLong(), member.role(), target));
         });
         return Membership.of(members, plain.outgoing(), members.lastKey() + random.nextInt(3));
+    }
+
+    private static Membership withFeatures(Membership plain, Random random) {
+        return detailed(plain, random)
+                .withFeatures(new GroupFeatures(
+                        random.nextLong() | GroupFeatures.WITNESSES,
+                        random.nextInt(GroupFeatures.MAX_LEASE_MS + 1),
+                        random.nextBoolean()));
     }
 
     private static Membership membership(long seed) {
