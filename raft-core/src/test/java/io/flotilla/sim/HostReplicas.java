@@ -3,13 +3,17 @@ package io.flotilla.sim;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.sim.check.ReplicaFacts;
 import io.flotilla.sim.work.WatchedMachine;
 import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Which replicas a host holds, and how they are started: as founders, or where members change as one that its group takes in. */
@@ -62,6 +66,9 @@ final class HostReplicas {
         GroupConfig config = config(group);
         if (running == null || config == null || runs(group)) {
             return false;
+        }
+        if (host.isWitness(group) && of(group) != 0) {
+            world.facts().onStart(group, of(group)); // a witness has no state machine that reports its start
         }
         try {
             running.startReplica(config, machine(group));
@@ -146,5 +153,12 @@ final class HostReplicas {
                 world.machines(),
                 group,
                 call -> host.machines().before(call, group));
+    }
+
+    /** Asks {@code node} to add this host to a group, as a witness or a voter. */
+    CompletableFuture<Membership> addThrough(NodeHost node, long group, Duration timeout) {
+        return host.isWitness(group)
+                ? node.groups().setMember(group, host.toString(), MemberSpec.witness(""), timeout)
+                : node.addMember(group, host.toString(), "", timeout);
     }
 }

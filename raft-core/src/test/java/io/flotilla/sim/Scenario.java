@@ -28,7 +28,17 @@ public record Scenario(long seed, Shape shape, List<Fault> faults) {
     /** The scenario that a seed stands for: swarm testing, a random part of all faults with random intensities. */
     public static Scenario ofSeed(long seed, long events) {
         SeededNumbers numbers = new SeededNumbers(seed ^ 0x5C3A_9D17L);
-        Shape shape = Swarm.draw(numbers).with(Setting.EVENTS, events);
+        return drawFaults(seed, Swarm.draw(numbers).with(Setting.EVENTS, events), numbers);
+    }
+
+    /** As {@link #ofSeed}, with a random, non-empty selection of sessions, leases and witnesses. */
+    public static Scenario ofSeedWithFeatures(long seed, long events) {
+        SeededNumbers numbers = new SeededNumbers(seed ^ 0x0FEA_70E5L);
+        return drawFaults(seed, Swarm.drawFeatures(numbers, Swarm.draw(numbers)).with(Setting.EVENTS, events), numbers);
+    }
+
+    private static Scenario drawFaults(long seed, Shape shape, SeededNumbers numbers) {
+        long events = shape.get(Setting.EVENTS);
         List<FaultKind> kinds = new ArrayList<>();
         long keepPercent = 15 + numbers.below(70);
         for (FaultKind kind : Faults.ALL) {

@@ -50,7 +50,13 @@ public enum Setting {
     /** 1: members come, go and are replaced. */
     CHANGES(0, 1),
     /** Events of the safety phase. */
-    EVENTS(1, 1_000_000_000);
+    EVENTS(1, 1_000_000_000),
+    /** 1: most proposals use client sessions, and some are repeated through other hosts. */
+    SESSIONS(0, 1),
+    /** The longest leader lease; 0 for no lease reads. Leases are safe with a {@link #CLOCK_PPM} of up to 50,000. */
+    LEASE_MS(0, 60_000),
+    /** Witnesses per group. Needs {@link #CHANGES}, and for each witness one voter and one spare host. */
+    WITNESSES(0, 2);
 
     /** What {@link #MACHINE} is for machines on disk. */
     public static final long ON_DISK = 2;

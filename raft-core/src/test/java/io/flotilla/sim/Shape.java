@@ -99,20 +99,21 @@ public final class Shape {
     }
 
     /**
-     * True if members come and go in such a world. Not yet where logs forget what a newcomer needs: of machines on disk, and of those that are saved by themselves.
+     * Whether memberships change: never with on-disk state machines, and with automatic snapshots only if witnesses
+     * are on.
      */
     public boolean changesMembers() {
         return is(Setting.CHANGES)
                 && !is(Setting.FOUNDING)
                 && get(Setting.MACHINE) != Setting.ON_DISK
-                && get(Setting.SNAPSHOT_BYTES) == 0;
+                && (get(Setting.SNAPSHOT_BYTES) == 0 || is(Setting.WITNESSES));
     }
 
     /** What a replica is told that is started; {@code founders} null for one that joins. */
     GroupConfig group(long group, long replica, @Nullable Map<Long, String> founders) {
         GroupConfig config = new GroupConfig(
                 group, replica, founders, number(Setting.ELECTION_MS), get(Setting.GROUP_LIMIT_KB) << 10);
-        if (changesMembers()) {
+        if (changesMembers() && !is(Setting.SNAPSHOT_BYTES)) {
             return config.withSnapshotAfter(Long.MAX_VALUE, Long.MAX_VALUE);
         }
         long bytes = get(Setting.SNAPSHOT_BYTES);
@@ -126,5 +127,16 @@ public final class Shape {
             founders.put(replica, SimHost.nameOf((int) ((group + replica) % get(Setting.HOSTS))));
         }
         return founders;
+    }
+
+    /** The number of hosts that join each group as witnesses. */
+    public long witnesses() {
+        long possible = Math.min(get(Setting.VOTERS), get(Setting.HOSTS) - get(Setting.VOTERS));
+        return changesMembers() ? Math.min(get(Setting.WITNESSES), possible) : 0;
+    }
+
+    /** Whether a host joins the group only as a witness. These hosts follow those of the initial members. */
+    public boolean isWitness(long group, int hostIndex) {
+        return Math.floorMod(hostIndex - group - get(Setting.VOTERS) - 1, get(Setting.HOSTS)) < witnesses();
     }
 }

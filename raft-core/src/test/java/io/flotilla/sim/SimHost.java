@@ -284,12 +284,10 @@ public final class SimHost {
         changes.add(group);
         Duration timeout = Duration.ofNanos(timeoutNs);
         try {
-            var unused = mustEnd(
-                    group,
-                    add
-                            ? running.addMember(group, other.name, "", timeout)
-                            : running.removeMember(group, other.name, timeout),
-                    timeoutNs);
+            var change = add
+                    ? other.replicas.addThrough(running, group, timeout)
+                    : running.removeMember(group, other.name, timeout);
+            var unused = mustEnd(group, change, timeoutNs);
         } catch (FlotillaException.InvalidRequest e) {
             return false; // it is no member
         }
@@ -419,6 +417,11 @@ public final class SimHost {
     /** The replica of a group that lives here; 0 for none. */
     public long replicaOf(long group) {
         return replicas.of(group);
+    }
+
+    /** Whether it joins the group only as a witness. */
+    public boolean isWitness(long group) {
+        return world.shape().isWitness(group, index);
     }
 
     /** Groups that have a replica here. */

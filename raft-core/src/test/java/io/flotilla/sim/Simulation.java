@@ -32,7 +32,10 @@ public final class Simulation {
             world.after(world.numbers().below(STARTS_WITHIN_NS), host::start);
         }
         clients.start();
+        FeatureAdmin admin = new FeatureAdmin(world);
+        admin.start();
         storm(world);
+        admin.stop();
         if (!scenario.shape().is(Setting.FOUNDING)) {
             new Liveness(world, clients, workload).run();
         }

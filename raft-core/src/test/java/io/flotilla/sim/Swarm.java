@@ -70,6 +70,30 @@ final class Swarm {
                 : shape;
     }
 
+    /** Turns on at least one of sessions, leases and witnesses. */
+    static Shape drawFeatures(SeededNumbers numbers, Shape drawn) {
+        Shape shape = drawn.with(GROUPS, Math.min(drawn.get(GROUPS), 5));
+        boolean witnesses = numbers.chance(35);
+        boolean leases = numbers.chance(50);
+        if (numbers.chance(50) || !(witnesses || leases)) {
+            shape = shape.with(Setting.SESSIONS, 1);
+        }
+        if (leases) {
+            shape = shape.with(Setting.LEASE_MS, shape.get(ELECTION_MS) * numbers.pick(1, 2, 4, 6) / 2)
+                    .with(CLOCK_PPM, 50_000);
+        }
+        if (!witnesses) {
+            return shape;
+        }
+        long voters = numbers.pick(2, 2, 2, 3, 4);
+        long count = voters == 3 ? 2 : 1;
+        return shape.with(Setting.WITNESSES, count)
+                .with(VOTERS, voters)
+                .with(HOSTS, voters + count + numbers.below(2))
+                .with(CHANGES, 1)
+                .with(MACHINE, numbers.below(2));
+    }
+
     private static Shape drawThreads(SeededNumbers numbers, Shape shape) {
         return shape.with(STEP_WORKERS, numbers.pick(1, 1, 2, 3))
                 .with(APPLY_WORKERS, numbers.pick(1, 2, 3))

@@ -19,6 +19,14 @@ final class AckedIsCommitted implements Checker.OnAnswer, Checker.OnCommit {
         }
         if (operation.succeeded()) {
             acknowledged(world, group, operation);
+            if (operation.isRepeat()) {
+                world.facts().count(Coverage.REPEAT_ANSWERED);
+            }
+        } else if (operation.appliedWithoutResult()) {
+            world.expect(
+                    committed.contains(operation.command()),
+                    Invariant.ACKNOWLEDGED_STAYS,
+                    group + ": " + operation + " was reported as applied and is not committed");
         } else if (operation.refused()) {
             if (committed.contains(operation.command())) {
                 throw world.violated(Invariant.NO_PHANTOMS, group + ": " + operation + " was refused and is committed");

@@ -11,10 +11,14 @@ final class Asked implements Checker.OnCall, Checker.OnForward, Checker.OnCommit
 
     /** By command: which host was asked. */
     private final Long2LongHashMap hosts = new Long2LongHashMap(NOBODY);
+    /** By session command: one bit for each host that was asked to repeat it. */
+    private final Long2LongHashMap repeats = new Long2LongHashMap(NOBODY);
 
     @Override
     public void onCall(World world, GroupFacts group, Operation operation) {
-        if (operation.kind() == Operation.Kind.PROPOSE) {
+        if (operation.isRepeat()) {
+            repeats.put(operation.command(), repeats.get(operation.command()) | (1L << operation.host()));
+        } else if (operation.kind() == Operation.Kind.PROPOSE) {
             hosts.put(operation.command(), operation.host());
         }
     }
@@ -22,7 +26,7 @@ final class Asked implements Checker.OnCall, Checker.OnForward, Checker.OnCommit
     @Override
     public void onForward(World world, SimHost host, GroupFacts group, long command) {
         long asked = hosts.get(command);
-        if (asked != host.number()) {
+        if (asked != host.number() && (repeats.get(command) & (1L << host.number())) == 0) {
             throw world.violated(
                     Invariant.ISOLATION,
                     host + " forwards a proposal to " + group + ", for which "

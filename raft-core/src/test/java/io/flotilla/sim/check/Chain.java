@@ -7,6 +7,8 @@ import io.flotilla.model.EntryKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +23,34 @@ public final class Chain {
     private long[] hashes = new long[64];
     private long[] terms = new long[64];
     private long[] commands = new long[64];
+    private SessionModel.@Nullable Step[] steps = new SessionModel.Step[64];
     private long last;
     /** By the entries that made them, ascending. */
     private final List<Members> members = new ArrayList<>(1);
+
+    /** The content of an entry: its hash, the hash of a plain command or 0, and a decoded session entry. */
+    record Content(long hash, long command, SessionModel.@Nullable Step step) {
+        static Content of(EntryBlock block, EntryCursor entry) {
+            byte kind = entry.kind();
+            long payload = kind == EntryKind.COMMAND || kind == EntryKind.SESSION
+                    ? hashOf(entry.buffer(), entry.payloadOffset(), entry.payloadLength())
+                    : 0;
+            return kind == EntryKind.SESSION
+                    ? new Content(
+                            mix(payload, kind),
+                            0,
+                            SessionModel.Step.decode(block.bytes(), entry.payloadOffset(), entry.payloadLength()))
+                    : new Content(mix(payload, kind), payload, null);
+        }
+    }
+
+    /** Passes a newly committed session entry to the model. It counts as a command only if it must run. */
+    void resolveSession(long index, SessionModel model, Consumer<Coverage> coverage) {
+        SessionModel.Step step = steps[(int) index];
+        if (step != null && model.commit(index, step, coverage)) {
+            commands[(int) index] = step.command();
+        }
+    }
 
     /** Index of the last entry. */
     public long last() {
@@ -60,8 +87,18 @@ public final class Chain {
         return index <= last && index <= other.last && hashes[(int) index] == other.hashes[(int) index];
     }
 
+    /** Whether this log is at least as up to date as {@code other} (thesis §3.6.1). */
+    boolean isUpToDate(Chain other) {
+        return term(last) == other.term(other.last) ? last >= other.last : term(last) > other.term(other.last);
+    }
+
     /** Replaces everything from the block's first index on. */
     void append(EntryBlock block) {
+        append(block, entry -> Content.of(block, entry));
+    }
+
+    /** As {@link #append(EntryBlock)}, with the content of each entry taken from {@code contents}. */
+    void append(EntryBlock block, Function<EntryCursor, Content> contents) {
         ensure(block.lastIndex());
         members.removeIf(each -> each.index() >= block.firstIndex());
         cursor.wrap(block);
@@ -70,10 +107,9 @@ public final class Chain {
             if (cursor.kind() == EntryKind.MEMBERSHIP) {
                 addMembers(index);
             }
-            long command = cursor.kind() == EntryKind.COMMAND
-                    ? hashOf(cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength())
-                    : 0;
-            set(index, block.term(), command, mix(command, cursor.kind()));
+            Content content = contents.apply(cursor);
+            set(index, block.term(), content.command, content.hash);
+            steps[index] = content.step;
         }
         last = block.lastIndex();
     }
@@ -123,6 +159,7 @@ public final class Chain {
             hashes = Arrays.copyOf(hashes, capacity);
             terms = Arrays.copyOf(terms, capacity);
             commands = Arrays.copyOf(commands, capacity);
+            steps = Arrays.copyOf(steps, capacity);
         }
     }
 

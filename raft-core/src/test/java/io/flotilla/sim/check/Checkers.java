@@ -13,7 +13,7 @@ import java.util.List;
  * All invariants, and who hears of what.
  *
  * <p>An {@link Invariant} has its class here or is checked where the fact is seen: by {@code SimStore}, {@code SimAgents} and {@code Clients}, and what holds in
- * peace by {@code Liveness} and {@code AtRest}. Leases and sessions have none yet.
+ * peace by {@code Liveness} and {@code AtRest}. {@link SessionModel} makes them apply to sessions.
  */
 public final class Checkers {
     private final World world;
@@ -36,6 +36,8 @@ public final class Checkers {
     public Checkers(World world) {
         this.world = world;
         List<Checker> all = List.of(
+                new WitnessRules(),
+                new LeaseReads(),
                 new OneLeaderPerTerm(),
                 new OneVotePerTerm(),
                 new TermsNeverFall(),

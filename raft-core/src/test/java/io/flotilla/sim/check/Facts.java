@@ -2,10 +2,15 @@ package io.flotilla.sim.check;
 
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
+import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.GroupCallCodec;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.MessageScan;
 import io.flotilla.codec.RequestCodec;
+import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogStart;
 import io.flotilla.model.LogWrite;
@@ -17,7 +22,9 @@ import io.flotilla.sim.World;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.WriteBatch;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +40,8 @@ public final class Facts {
 
     private final MessageScan scan = new MessageScan();
     private final MessageScan.Sink sink = this::onMessage;
+    private final WitnessLogs logs = new WitnessLogs();
+    private final Map<Coverage, Long> coverage = new EnumMap<>(Coverage.class);
     private int sender;
 
     public Facts(World world) {
@@ -41,6 +50,15 @@ public final class Facts {
         for (int g = 0; g < groups.length; g++) {
             groups[g] = new GroupFacts(g + 1, world.shape().founders(g + 1));
         }
+    }
+
+    /** How often the run has reached a situation. */
+    public long reached(Coverage situation) {
+        return coverage.getOrDefault(situation, 0L);
+    }
+
+    void count(Coverage situation) {
+        coverage.merge(situation, 1L, Long::sum);
     }
 
     /** Group {@code id}, from 1. */
@@ -75,8 +93,7 @@ public final class Facts {
 
     private void onRequest(SimHost host, HostRequest request) {
         if (request instanceof HostRequest.Propose propose) {
-            long command = Chain.hashOf(new UnsafeBuffer(propose.payload()), 0, propose.payload().length);
-            world.checkers().onForward(host, group(request.groupId()), command);
+            onPropose(host, group(request.groupId()), propose.kind(), propose.payload());
             return;
         }
         boolean asked = request instanceof HostRequest.Transfer
@@ -86,6 +103,37 @@ public final class Facts {
                 asked,
                 Invariant.ISOLATION,
                 host + " forwards for " + group(request.groupId()) + " what it was not asked for: " + request);
+    }
+
+    private void onPropose(SimHost host, GroupFacts group, byte kind, byte[] payload) {
+        if (kind == GroupCall.KIND) {
+            GroupCall call;
+            try {
+                call = GroupCallCodec.decode(payload);
+            } catch (BadFrameException e) {
+                throw world.violated(Invariant.WELL_FORMED, host + " sends a malformed group call", e);
+            }
+            world.expect(
+                    wasAsked(host, group.id, call),
+                    Invariant.ISOLATION,
+                    host + " forwards a call to " + group + " that nobody made: " + call);
+        } else if (kind == EntryKind.SESSION) {
+            SessionModel.Step step = SessionModel.Step.decode(payload, 0, payload.length);
+            if (step.operation() == SessionEntry.COMMAND || !world.shape().is(Setting.SESSIONS)) {
+                world.checkers().onForward(host, group, step.command());
+            }
+        } else {
+            world.checkers().onForward(host, group, Chain.hashOf(new UnsafeBuffer(payload), 0, payload.length));
+        }
+    }
+
+    private boolean wasAsked(SimHost host, long group, GroupCall call) {
+        if (call instanceof GroupCall.UseFeature use) {
+            return (use.feature() == GroupFeatures.SESSIONS && world.shape().is(Setting.SESSIONS))
+                    || (use.feature() == GroupFeatures.LEASES && world.shape().is(Setting.LEASE_MS));
+        }
+        return (call instanceof GroupCall.Transfer && host.wasAskedToTransfer(group))
+                || (call instanceof GroupCall.Change && host.wasAskedToReconfigure(group));
     }
 
     private void onMessage(MessageScan message) {
@@ -142,6 +190,9 @@ public final class Facts {
         if (group.committed.last() > 0 && !source.agrees(group.committed, group.committed.last())) {
             throw world.violated(
                     Invariant.COMMIT_RULE, group + " replica " + teller.id + " commits another history at " + index);
+        }
+        for (long i = group.committed.last() + 1; i <= index; i++) {
+            source.resolveSession(i, group.sessions, this::count);
         }
         world.checkers().onCommit(group, teller, index, term, source);
         for (long i = group.committed.last() + 1; i <= index; i++) {
@@ -200,7 +251,7 @@ public final class Facts {
             }
             for (EntryBlock block : write.blocks()) {
                 world.checkers().beforeAppend(group, replica, block);
-                replica.disk.append(block);
+                logs.append(world, group, replica, block);
                 group.onAppended(replica.disk, block);
                 world.checkers().afterAppend(group, replica, block);
             }
@@ -218,6 +269,9 @@ public final class Facts {
             advance(group, replica, start.index(), replica.durableTerm);
         }
         world.checkers().onBegin(group, replica, start);
+        if (!replica.witness && group.sessions.hasSessions()) {
+            count(Coverage.SESSIONS_INSTALLED);
+        }
         replica.disk.begin(group.committed, start.index());
     }
 
@@ -278,7 +332,10 @@ public final class Facts {
 
     /** A state machine was made; its maker did not throw. */
     public void onMachineMade(long groupId, long replicaId) {
-        group(groupId).replica(replicaId).machineOpen = true;
+        ReplicaFacts replica = group(groupId).replica(replicaId);
+        world.expect(
+                !replica.witness, Invariant.WITNESS, group(groupId) + " witness " + replicaId + " has a state machine");
+        replica.machineOpen = true;
     }
 
     /** The engine closes a state machine, perhaps while that is {@code changing}. */

@@ -33,6 +33,8 @@ public final class GroupFacts {
     /** By index: the term in which somebody first said that it is committed. */
     private long[] commitTerms = new long[64];
 
+    final SessionModel sessions = new SessionModel();
+
     long groupUid;
     /** Index of the last command among what is committed. */
     long committedCommand;
@@ -94,6 +96,7 @@ public final class GroupFacts {
         ReplicaFacts found = find(replica);
         if (found == null) {
             found = new ReplicaFacts(replica, host.index());
+            found.witness = host.isWitness(id);
             ReplicaFacts[] more = Arrays.copyOf(replicas, replicas.length + 1);
             more[replicas.length] = found;
             Arrays.sort(more, Comparator.comparingLong(each -> each.id));
@@ -157,7 +160,7 @@ public final class GroupFacts {
                 && (!members.membership().isJoint() || members.agree(replica -> has(replica, log, members.index())));
     }
 
-    private boolean has(long replica, Chain log, long index) {
+    boolean has(long replica, Chain log, long index) {
         ReplicaFacts found = find(replica);
         return found != null && found.disk.agrees(log, index);
     }
@@ -174,7 +177,24 @@ public final class GroupFacts {
                 return false;
             }
         }
-        return members().agreeNowAndThen(able);
+        return members().agreeNowAndThen(able) && keepsPayloads(those);
+    }
+
+    /**
+     * A witness may have any entry of a full replica, and then votes only for a candidate that has it too. So a group
+     * with witnesses can spare a full replica only if a remaining voter is as up to date.
+     */
+    private boolean keepsPayloads(Predicate<ReplicaFacts> remaining) {
+        return Arrays.stream(replicas).noneMatch(replica -> replica.witness)
+                || Arrays.stream(replicas)
+                        .filter(lost -> lost.isThere() && !lost.witness && !remaining.test(lost))
+                        .allMatch(lost -> Arrays.stream(replicas)
+                                .anyMatch(kept -> remaining.test(kept)
+                                        && kept.disk.isUpToDate(lost.disk)
+                                        && members(kept.disk, kept.disk.last())
+                                                .membership()
+                                                .voters()
+                                                .containsKey(kept.id)));
     }
 
     /** Notes in which term {@code index}, the next one, is said to be committed. */

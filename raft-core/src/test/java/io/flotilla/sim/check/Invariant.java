@@ -53,7 +53,12 @@ public enum Invariant {
     LOUD_DAMAGE("what is damaged, lost or failed is not used as if it were whole"),
     ISOLATION("nothing meant for one group, replica or incarnation reaches another"),
     WELL_FORMED("hosts send what can be decoded, and take no call that makes no sense"),
-    STAYS_UP("no thread, replica or host fails without a cause");
+    STAYS_UP("no thread, replica or host fails without a cause"),
+
+    // optional features
+    /** Thesis §6.4.1. */
+    LEASE("a lease ends before another leader is elected"),
+    WITNESS("a witness never stores payloads or state, leads, or serves reads");
 
     private final String sentence;
 

@@ -23,7 +23,7 @@ final class Linearizable implements Checker.OnCall, Checker.OnAnswer {
         }
         long index = operation.index();
         boolean inOrder = operation.isRead() ? index >= operation.mustSee() : index > operation.mustSee();
-        if (!inOrder) {
+        if (!inOrder && !operation.isRepeat()) {
             throw world.violated(
                     operation.isRead() ? Invariant.FRESH_READS : Invariant.LINEARIZABLE,
                     group + ": " + operation + " happened at " + index

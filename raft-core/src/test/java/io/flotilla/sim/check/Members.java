@@ -59,7 +59,8 @@ public final class Members {
     boolean agreeNowAndThen(LongPredicate those) {
         TreeSet<Long> targets = new TreeSet<>();
         for (Map.Entry<Long, Member> member : membership.members().entrySet()) {
-            if (member.getValue().target() == MemberRole.VOTER) {
+            if (member.getValue().target() == MemberRole.VOTER
+                    || member.getValue().target() == MemberRole.WITNESS) {
                 targets.add(member.getKey());
             }
         }

@@ -5,6 +5,8 @@ import io.flotilla.model.EntryKind;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.Violation;
 import io.flotilla.sim.World;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * {@link Invariant#ONE_CHANGE} (thesis §4.3) and {@link Invariant#GONE_FOR_GOOD}: an entry that changes the members follows one that is committed; who decides
@@ -37,12 +39,12 @@ final class OneChange implements Checker.AfterAppend {
     }
 
     private static boolean isStep(Membership last, Membership next) {
-        if (last.isJoint()) {
-            return !next.isJoint() && next.voters().equals(last.voters());
+        if (!next.isJoint()) {
+            return next.voters().equals(last.voters()) && next.witnesses().equals(last.witnesses());
         }
-        return next.isJoint()
-                ? next.outgoing().equals(last.voters().keySet())
-                : next.voters().equals(last.voters());
+        Set<Long> deciding = new TreeSet<>(last.voters().keySet());
+        deciding.addAll(last.witnesses().keySet());
+        return !last.isJoint() && next.outgoing().equals(deciding);
     }
 
     private static boolean areNew(Membership last, Membership next) {

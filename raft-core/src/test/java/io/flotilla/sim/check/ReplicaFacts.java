@@ -39,6 +39,8 @@ public final class ReplicaFacts {
     boolean gone;
     /** Its host has written something of it. */
     boolean written;
+    /** Its host joins the group only as a witness. */
+    boolean witness;
 
     ReplicaFacts(long id, int host) {
         this.id = id;

@@ -17,7 +17,8 @@ final class MemberFaults {
                         for (SimHost each : world.hosts()) {
                             if (isIn(own[1], each)) {
                                 boolean learns = anyVotes && isIn(own[2], each);
-                                members.put(each.toString(), learns ? MemberSpec.learner("") : MemberSpec.voter(""));
+                                MemberSpec full = learns ? MemberSpec.learner("") : MemberSpec.voter("");
+                                members.put(each.toString(), each.isWitness(own[0]) ? MemberSpec.witness("") : full);
                             }
                         }
                         return !members.isEmpty() && host.reconfigure(own[0], members, own[3] * Faults.MS) != null;

@@ -2,7 +2,9 @@ package io.flotilla.sim.peace;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
@@ -11,6 +13,7 @@ import io.flotilla.sim.check.Members;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -57,7 +60,7 @@ final class FinalMembers {
         sendAway();
         long untilNs = world.nowNs() + TIMEOUTS * electionNs + SLACK_NS;
         for (long group = 1; group <= world.shape().get(Setting.GROUPS); group++) {
-            SortedMap<String, MemberSpec> target = drawTarget();
+            SortedMap<String, MemberSpec> target = drawTarget(group);
             targets.put(group, target);
             open.put(group, "nobody was asked");
             ask(group, target, untilNs);
@@ -74,7 +77,8 @@ final class FinalMembers {
     private void sendAway() {
         for (SimHost host : world.hosts()) {
             present.remove(host);
-            boolean mayGo = present.size() >= world.shape().get(Setting.VOTERS)
+            boolean mayGo = present.size()
+                            >= world.shape().get(Setting.VOTERS) + world.shape().witnesses()
                     && host.groups().stream()
                             .allMatch(group ->
                                     world.facts().isFounded(group) && world.canDecide(group, present::contains));
@@ -98,13 +102,17 @@ final class FinalMembers {
         }
     }
 
-    private SortedMap<String, MemberSpec> drawTarget() {
+    private SortedMap<String, MemberSpec> drawTarget(long group) {
         List<SimHost> left = new ArrayList<>(present);
+        left.removeIf(host -> host.isWitness(group));
         SortedMap<String, MemberSpec> target = new TreeMap<>();
         while (target.size() < world.shape().get(Setting.VOTERS)) {
             SimHost host = left.remove((int) world.numbers().below(left.size()));
             target.put(host.toString(), MemberSpec.voter(""));
         }
+        present.stream()
+                .filter(host -> host.isWitness(group))
+                .forEach(host -> target.put(host.toString(), MemberSpec.witness("")));
         return target;
     }
 
@@ -122,8 +130,7 @@ final class FinalMembers {
         var unused = change.whenComplete((members, cause) -> world.after(BETWEEN_NS, () -> {
             if (cause == null) {
                 world.expect(
-                        isSame(members.voters().values(), target.keySet())
-                                && members.learners().isEmpty(),
+                        matches(members, target) && members.learners().isEmpty(),
                         Invariant.CALLS_END,
                         host + " has made others members of group " + group + " than it was asked for: " + members);
                 if (present.stream().allMatch(each -> isWhatItShallBe(each, group))) {
@@ -136,6 +143,18 @@ final class FinalMembers {
                 ask(group, target, untilNs);
             }
         }));
+    }
+
+    private static boolean matches(Membership members, Map<String, MemberSpec> target) {
+        return isSame(members.voters().values(), hostsWith(MemberRole.VOTER, target))
+                && isSame(members.witnesses().values(), hostsWith(MemberRole.WITNESS, target));
+    }
+
+    private static List<String> hostsWith(MemberRole role, Map<String, MemberSpec> target) {
+        return target.entrySet().stream()
+                .filter(host -> host.getValue().role() == role)
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     private static boolean isSame(Collection<String> some, Collection<String> others) {
@@ -175,9 +194,7 @@ final class FinalMembers {
     private static boolean leadsOthers(SimHost host, long group, SortedMap<String, MemberSpec> target) {
         NodeHost node = host.node();
         GroupInfo info = node == null || !host.runs(group) ? null : node.info(group);
-        return info != null
-                && info.role().equals("leader")
-                && !isSame(info.membership().voters().values(), target.keySet());
+        return info != null && info.role().equals("leader") && !matches(info.membership(), target);
     }
 
     private boolean isWhatItShallBe(SimHost host) {

@@ -21,7 +21,7 @@ final class GroupIsHandedOver implements Trial {
     public void run(World world, Liveness peace) {
         long group = peace.anyGroup();
         List<SimHost> members = new ArrayList<>(peace.core());
-        members.removeIf(host -> host.replicaOf(group) == 0);
+        members.removeIf(host -> host.replicaOf(group) == 0 || host.isWitness(group));
         boolean isQuick = peace.isSteady() && ANSWERS * peace.answerNs() <= peace.electionNs();
         if (!isQuick || members.size() < 2 || peace.leaderOf(group) == null) {
             return;

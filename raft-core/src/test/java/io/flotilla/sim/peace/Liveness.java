@@ -79,8 +79,11 @@ public final class Liveness {
         comeBack();
         Trials.run(Trials.OF_HOSTS, world, this);
         Trials.run(Trials.OF_USERS, world, this);
+        new WitnessFailover().run(world, this);
+        new LeaseEndsInTime().run(world, this);
         new AtRest(world, core).await();
         reboot(electionNs);
+        repeatSessionCommands();
         loseMachines();
     }
 
@@ -210,7 +213,7 @@ public final class Liveness {
         SimHost host = core.get((int) world.numbers().below(core.size()));
         ask(workload.probe(world, group), host, untilNs, () -> write(group, untilNs), () -> {
             for (SimHost each : core) {
-                if (each.replicaOf(group) != 0) {
+                if (each.replicaOf(group) != 0 && !each.isWitness(group)) {
                     missing[(int) group]++;
                     read(group, each, untilNs);
                 }
@@ -262,11 +265,19 @@ public final class Liveness {
         GroupFacts facts = world.facts().group(group);
         for (SimHost host : core) {
             long replica = host.replicaOf(group);
-            if (replica != 0 && facts.replica(replica).applied() < facts.committedCommand()) {
+            if (replica != 0 && applied(host, facts) < facts.committedCommand()) {
                 return false;
             }
         }
         return true;
+    }
+
+    /** A witness has no state machine to observe, so its host is asked. */
+    private long applied(SimHost host, GroupFacts group) {
+        if (host.isWitness(group.id())) {
+            return host.runs(group.id()) ? nodeOf(host).info(group.id()).appliedIndex() : 0;
+        }
+        return group.replica(host.replicaOf(group.id())).applied();
     }
 
     /** Every replica of the core says that it can serve. */
@@ -381,6 +392,9 @@ public final class Liveness {
     }
 
     private void ask(Operation operation, SimHost host, long timeoutNs, List<Operation> asked) {
+        if (operation.isRead() && host.isWitness(operation.group())) {
+            return;
+        }
         if (clients.call(operation, host, timeoutNs, () -> {})) {
             asked.add(operation);
         }
@@ -412,6 +426,26 @@ public final class Liveness {
         core.forEach(SimHost::crash);
         core.forEach(SimHost::start);
         converge(electionNs);
+    }
+
+    /** The session tables must have survived all installs, compactions and restarts. */
+    private void repeatSessionCommands() {
+        List<Operation> asked = new ArrayList<>();
+        for (Operation repeat : clients.deferredRepeats()) {
+            ask(repeat, any(core), 2 * soonNs(), asked);
+        }
+        if (!asked.isEmpty()) {
+            await(asked);
+            for (Operation repeat : asked) {
+                if (repeat.isOpen()) {
+                    throw world.violated(
+                            Invariant.LIVENESS,
+                            repeat + " has no answer from "
+                                    + nodeOf(world.host(repeat.host())).status());
+                }
+            }
+            converge();
+        }
     }
 
     /** Machines of one host lose their data: where the log has forgotten what they would ask for, they are not started as if they were whole. */

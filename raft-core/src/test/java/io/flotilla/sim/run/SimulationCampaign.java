@@ -23,20 +23,31 @@ class SimulationCampaign {
         long first = Long.getLong("sim.first", TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis()) * 1_000);
         long maxNs = TimeUnit.MINUTES.toNanos(Long.getLong("sim.minutes", 10));
         try (Quiet quiet = new Quiet()) {
-            Campaign campaign = new Campaign(seed -> Simulation.run(Scenario.ofSeed(seed, EVENTS)), 2);
+            Campaign campaign = new Campaign(seed -> Simulation.run(scenario(seed)), 2);
             Campaign.Result result = campaign.seeds(first, Long.getLong("sim.seeds", Long.MAX_VALUE / 2), maxNs);
             System.out.println("simulation from seed " + first + ", " + EVENTS + " events a seed, "
                     + Replay.versionAndCommit() + ": " + result);
             for (Campaign.Failure failure : result.failures()) {
                 System.out.println(Replay.report(
-                        Scenario.ofSeed(failure.seed(), EVENTS),
+                        scenario(failure.seed()),
                         failure.cause(),
                         Setup.USUAL,
                         Path.of("target", "sim-failures"),
-                        Replay.command("raft-core", "SimulationTest") + " -Dsim.events=" + EVENTS));
+                        Replay.command(
+                                        "raft-core",
+                                        hasFeatures(failure.seed()) ? "FeatureSimulationTest" : "SimulationTest")
+                                + " -Dsim.events=" + EVENTS));
             }
             assertThat(result.seeds()).as("seeds that were run").isPositive();
             assertThat(result.failures()).as("failed seeds").isEmpty();
         }
+    }
+
+    private static boolean hasFeatures(long seed) {
+        return seed % 2 != 0;
+    }
+
+    private static Scenario scenario(long seed) {
+        return hasFeatures(seed) ? Scenario.ofSeedWithFeatures(seed, EVENTS) : Scenario.ofSeed(seed, EVENTS);
     }
 }

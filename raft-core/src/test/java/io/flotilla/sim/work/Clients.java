@@ -2,8 +2,8 @@ package io.flotilla.sim.work;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
-import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.client.SessionCommand;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.SimHost;
@@ -31,6 +31,10 @@ public final class Clients {
     private final Workload workload;
     private final SeededNumbers numbers;
     private final List<Pending> pending = new ArrayList<>();
+    private final SessionClients sessions;
+    /** Repeats that found no running host, or became due after {@link #stop}. */
+    private final List<Operation> deferred = new ArrayList<>();
+
     private boolean stopped;
     private long succeeded;
 
@@ -38,6 +42,7 @@ public final class Clients {
         this.world = world;
         this.workload = workload;
         this.numbers = new SeededNumbers(seed);
+        this.sessions = new SessionClients(world, numbers, this::repeat);
     }
 
     /** An operation under way. */
@@ -124,6 +129,18 @@ public final class Clients {
         }
     }
 
+    private void repeat(Operation repeat) {
+        SimHost host = world.host(1 + numbers.below(world.shape().get(Setting.HOSTS)));
+        if (stopped || !call(repeat, host, () -> {})) {
+            deferred.add(repeat);
+        }
+    }
+
+    /** Returns the repeats of session commands that were not sent. */
+    public List<Operation> deferredRepeats() {
+        return List.copyOf(deferred);
+    }
+
     private void answered(Burst burst, boolean refused) {
         burst.refused |= refused;
         if (--burst.open == 0) {
@@ -139,7 +156,7 @@ public final class Clients {
     /** As {@link #call(Operation, SimHost, Runnable)}, with another deadline. */
     public boolean call(Operation operation, SimHost host, long timeoutNs, Runnable whenEnded) {
         NodeHost node = host.askable();
-        if (node == null || host.replicaOf(operation.group()) == 0) {
+        if (node == null || (host.replicaOf(operation.group()) == 0 && !operation.isRepeat())) {
             return false;
         }
         GroupFacts group = world.facts().group(operation.group());
@@ -149,7 +166,9 @@ public final class Clients {
         world.checkers().onCall(group, operation);
         Pending entry = new Pending(operation, host, world.nowNs(), timeoutNs, whenEnded);
         pending.add(entry);
-        workload.called(world, operation);
+        if (!operation.isRepeat()) {
+            workload.called(world, operation);
+        }
         ask(entry, node);
         return true;
     }
@@ -162,13 +181,28 @@ public final class Clients {
             return;
         }
         byte[] payload = operation.payload().clone();
-        CompletableFuture<?> future = operation.isRead()
-                ? node.read(operation.group(), operation.question(), timeout)
-                : node.propose(operation.group(), payload, timeout);
+        CompletableFuture<?> future = send(entry.host, node, operation, payload, timeout);
         Arrays.fill(payload, (byte) -1); // it is the client's again
         entry.future = future;
         var unused = future.whenComplete((value, cause) -> world.after(0, () -> answer(entry, value, cause)));
         world.after(world.overdueNs(entry.timeoutNs), () -> overdue(entry));
+    }
+
+    private CompletableFuture<?> send(
+            SimHost host, NodeHost node, Operation operation, byte[] payload, Duration timeout) {
+        if (operation.isRead()) {
+            return world.shape().is(Setting.LEASE_MS) && numbers.chance(90)
+                    ? node.reads().withLease(operation.group(), operation.question(), timeout)
+                    : node.read(operation.group(), operation.question(), timeout);
+        }
+        SessionCommand repeated = operation.repeated();
+        if (repeated != null) {
+            return node.propose(repeated, timeout);
+        }
+        // The recovery phase expects proposals to fail fast, whereas a session retries until the deadline.
+        return world.shape().is(Setting.SESSIONS) && !stopped
+                ? sessions.propose(host, node, operation, payload, timeout)
+                : node.propose(operation.group(), payload, timeout);
     }
 
     private void stale(Pending entry, NodeHost node) {
@@ -191,7 +225,7 @@ public final class Clients {
         } else if (cause == null) {
             operation.succeed(operation.question().seenIndex(), 0, 0, value);
         } else if (cause instanceof FlotillaException failure) {
-            operation.fail(failure.outcome() == Outcome.NOT_APPLIED);
+            operation.fail(failure.outcome());
         } else {
             throw world.violated(Invariant.CALLS_END, operation + " failed as nothing may: " + cause);
         }
@@ -208,7 +242,9 @@ public final class Clients {
         world.count(World.ANSWER, entry.host.number());
         world.note(operation.succeeded() ? operation.index() : operation.refused() ? -1 : -2);
         world.checkers().onAnswer(world.facts().group(operation.group()), operation);
-        workload.ended(world, operation);
+        if (!operation.isRepeat()) {
+            workload.ended(world, operation);
+        }
         entry.whenEnded.run();
     }
 

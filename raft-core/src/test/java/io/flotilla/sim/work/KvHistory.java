@@ -5,12 +5,15 @@ import io.flotilla.history.EventType;
 import io.flotilla.history.Function;
 import io.flotilla.history.HistoryBuilder;
 import io.flotilla.history.LinearizabilityChecker;
+import io.flotilla.sim.Setting;
 import io.flotilla.sim.World;
+import io.flotilla.sim.check.Chain;
 import io.flotilla.sim.check.Invariant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +50,9 @@ final class KvHistory {
 
     private final Map<Operation, Entry> open = new HashMap<>();
     private final List<Moment> moments = new ArrayList<>();
+    /** Proposals whose outcome the client never learned. */
+    private final Map<Operation, Entry> unknown = new HashMap<>();
+
     private long calls;
 
     /** A read of a key, or a command on it, is asked. */
@@ -96,11 +102,16 @@ final class KvHistory {
                 entry.end = EventType.FAIL;
             }
             moments.add(new Moment(entry, false, world.nowNs()));
+        } else if (!entry.refused) {
+            unknown.put(operation, entry);
         }
     }
 
     /** Checks it. @return true if it was decided */
     boolean check(World world) {
+        if (world.shape().is(Setting.SESSIONS)) {
+            omitUncommitted(world);
+        }
         HistoryBuilder history = new HistoryBuilder();
         for (Moment moment : moments) {
             Entry entry = moment.entry;
@@ -120,5 +131,20 @@ final class KvHistory {
                     Invariant.LINEARIZABLE, "what clients saw is not linearizable:\n" + verdict.explanation());
         }
         return verdict.undecided() == 0;
+    }
+
+    /**
+     * A prepared session command is never reported as not applied, and many unknown outcomes exhaust the budget.
+     * Omitting some only removes possible explanations, so it cannot make a wrong history pass.
+     */
+    private void omitUncommitted(World world) {
+        LongHashSet committed = new LongHashSet();
+        for (long group = 1; group <= world.shape().get(Setting.GROUPS); group++) {
+            Chain log = world.facts().group(group).committed();
+            for (long index = 1; index <= log.last(); index++) {
+                committed.add(log.command(index));
+            }
+        }
+        unknown.forEach((operation, entry) -> entry.refused = !committed.contains(operation.command()));
     }
 }

@@ -1,5 +1,7 @@
 package io.flotilla.sim.work;
 
+import io.flotilla.Outcome;
+import io.flotilla.client.SessionCommand;
 import io.flotilla.sim.SimHost;
 import io.flotilla.sim.check.Chain;
 import java.util.Locale;
@@ -20,6 +22,7 @@ public final class Operation {
         OPEN,
         OK,
         REFUSED,
+        APPLIED,
         UNKNOWN
     }
 
@@ -36,6 +39,7 @@ public final class Operation {
     private long term;
     private long answer;
     private @Nullable Object value;
+    private @Nullable SessionCommand repeated;
 
     private Operation(Kind kind, long group, byte[] payload, Question question, String words) {
         this.kind = kind;
@@ -59,6 +63,23 @@ public final class Operation {
     /** A read of whatever the replica has. */
     public static Operation staleRead(long group, Object question, String words) {
         return new Operation(Kind.STALE_READ, group, new byte[0], new Question(question), words);
+    }
+
+    /** Another attempt at this proposal, which a session has prepared as {@code prepared}. */
+    Operation repeat(SessionCommand prepared) {
+        Operation repeat = propose(group, payload, words + " again as " + prepared);
+        repeat.repeated = prepared;
+        return repeat;
+    }
+
+    /** Whether this repeats a session command, which may have taken effect before. Workloads do not see repeats. */
+    public boolean isRepeat() {
+        return repeated != null;
+    }
+
+    @Nullable
+    SessionCommand repeated() {
+        return repeated;
     }
 
     public Kind kind() {
@@ -118,6 +139,19 @@ public final class Operation {
     /** It did not happen, or nobody knows. */
     public void fail(boolean certainlyNot) {
         end = certainlyNot ? End.REFUSED : End.UNKNOWN;
+    }
+
+    void fail(Outcome outcome) {
+        end = switch (outcome) {
+            case NOT_APPLIED -> End.REFUSED;
+            case APPLIED -> End.APPLIED;
+            case UNKNOWN -> End.UNKNOWN;
+        };
+    }
+
+    /** Whether it failed with an error that says that the command was applied. */
+    public boolean appliedWithoutResult() {
+        return end == End.APPLIED;
     }
 
     /** True while no answer is known. */
