@@ -9,11 +9,14 @@ import io.flotilla.Outcome;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.config.LeaderBalancing;
+import io.flotilla.config.NodeHostConfig;
 import io.flotilla.model.MemberRole;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,9 +50,16 @@ final class Cluster {
     final ClusterSetup setup;
     final Stage stage;
     final List<GroupModel> groups = new ArrayList<>();
+    /** Includes the destroyed groups, which have no members. */
+    final List<GroupModel> allGroups = new ArrayList<>();
     /** Names of the operations and situations that this sequence has exercised. */
     final Set<String> covered = new TreeSet<>();
 
+    /** Applies to the hosts that are started from now on. */
+    @Nullable
+    LeaderBalancing balancing;
+
+    private final Map<String, HostObserver> observers = new TreeMap<>();
     private final Map<String, HostState> states = new TreeMap<>();
     private final Map<String, ListMachines> machines = new TreeMap<>();
     private final List<String> trace = new ArrayList<>();
@@ -59,21 +69,57 @@ final class Cluster {
         this.setup = setup;
         this.stage =
                 new Stage(HOSTS.size(), setup.seed(), EngineConfig.DEFAULT.withApplyWithStep(setup.applyWithStep()));
+        stage.configure(this::configure);
         HOSTS.forEach(stage::start);
-        setup.kinds().forEach(this::bootstrap);
+        for (StateMachineKind kind : setup.kinds()) {
+            List<String> hosts = new ArrayList<>(HOSTS);
+            Collections.rotate(hosts, -groups.size());
+            GroupModel group = addGroup(kind, hosts.subList(0, setup.voters()));
+            initialConfigs(group).forEach((host, config) -> start(group, host, config));
+        }
     }
 
-    private void bootstrap(StateMachineKind kind) {
-        GroupModel group = new GroupModel(groups.size() + 1, kind);
-        Map<Long, String> initial = new TreeMap<>();
-        for (int i = 0; i < setup.voters(); i++) {
-            initial.put(i + 1L, HOSTS.get((groups.size() + i) % HOSTS.size()));
+    private void configure(String host, NodeHostConfig.Builder config) {
+        config.leaderBalancing(balancing);
+        if (setup.resolver()) {
+            config.resolver(new ModelResolver(this, host));
         }
-        initial.forEach((replicaId, host) -> {
-            start(group, host, GroupConfig.founding(group.id, replicaId, initial));
-            group.members.put(host, MemberRole.VOTER);
-        });
+        if (setup.observed()) {
+            HostObserver observer = new HostObserver();
+            observers.put(host, observer);
+            config.listener(observer).metrics(observer);
+        }
+    }
+
+    /** Adds a group with an unused id to the model. The caller starts its replicas. */
+    GroupModel addGroup(StateMachineKind kind, List<String> voters) {
+        GroupModel group = new GroupModel(allGroups.size() + 1, kind);
+        voters.forEach(host -> group.members.put(host, MemberRole.VOTER));
         groups.add(group);
+        allGroups.add(group);
+        return group;
+    }
+
+    /** The bootstrap configuration of each member of a new group, by host. */
+    Map<String, GroupConfig> initialConfigs(GroupModel group) {
+        Map<Long, String> initial = new TreeMap<>();
+        group.members.keySet().forEach(host -> initial.put(initial.size() + 1L, host));
+        Map<String, GroupConfig> configs = new TreeMap<>();
+        initial.forEach((replicaId, host) ->
+                configs.put(host, setup.configure(GroupConfig.founding(group.id, replicaId, initial))));
+        return configs;
+    }
+
+    GroupModel group(long id) {
+        return allGroups.get((int) id - 1);
+    }
+
+    HostObserver observer(String host) {
+        return Objects.requireNonNull(observers.get(host));
+    }
+
+    boolean isRecorded(GroupModel group, String host) {
+        return host(host).groups().recorded().stream().anyMatch(replica -> replica.groupId() == group.id);
     }
 
     void start(GroupModel group, String host, GroupConfig config) {
@@ -122,8 +168,26 @@ final class Cluster {
     }
 
     /** Whether the host is a reachable member with a running replica. */
-    boolean serves(GroupModel group, String host) {
+    boolean isActive(GroupModel group, String host) {
         return isReachable(host) && group.members.containsKey(host) && group.state(host) == ReplicaState.RUNNING;
+    }
+
+    /** Whether the host is an active member with the group's data. */
+    boolean serves(GroupModel group, String host) {
+        return isActive(group, host) && !group.isWitness(host);
+    }
+
+    /** Whether the host must accept calls that are routed to the leader. */
+    boolean routes(GroupModel group, String host) {
+        return isReachable(host) && group.state(host) != ReplicaState.QUARANTINED;
+    }
+
+    List<String> active(GroupModel group) {
+        return hosts(host -> isActive(group, host));
+    }
+
+    List<String> servingVoters(GroupModel group) {
+        return hosts(host -> serves(group, host) && group.isVoter(host));
     }
 
     List<String> serving(GroupModel group) {
@@ -131,7 +195,7 @@ final class Cluster {
     }
 
     boolean hasQuorumWithout(GroupModel group, String lost) {
-        return GroupModel.hasQuorum(group.members, host -> serves(group, host) && !host.equals(lost));
+        return GroupModel.hasQuorum(group.members, host -> isActive(group, host) && !host.equals(lost));
     }
 
     String leader(GroupModel group) {
@@ -148,6 +212,11 @@ final class Cluster {
                 .as("call completes by its deadline")
                 .isTrue();
         return call.join();
+    }
+
+    /** Advances time until the call completes, and returns whether it succeeded. */
+    boolean succeeds(CompletableFuture<?> call) {
+        return await(call.handle((result, failure) -> failure == null));
     }
 
     void awaitUntil(String description, BooleanSupplier condition) {
@@ -190,7 +259,7 @@ final class Cluster {
             List<String> lines = new ArrayList<>(List.of(e.toString(), setup.toString()));
             lines.addAll(trace);
             lines.add("Failed at " + stage.nowMs() + " ms with hosts " + states);
-            groups.forEach(group -> lines.add(group.toString()));
+            allGroups.forEach(group -> lines.add(group.toString()));
             stage.hosts().forEach((name, host) -> lines.add(name + ": " + host.health()));
             throw new AssertionError(String.join("\n", lines), e);
         }

@@ -5,34 +5,56 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.HostHealth;
 import io.flotilla.api.GroupModel.ReplicaState;
-import java.util.List;
+import io.flotilla.model.MemberRole;
 
 /** The checks that run after every operation and at the end of a sequence. */
 final class ClusterChecks {
     private ClusterChecks() {}
 
     /**
-     * Waits for connections, elections and removals, then checks the invariants. Does not wait for replication, so the
-     * next operation can meet replicas that are behind.
+     * Waits for connections, elections and removals, then checks the invariants. Waits for replication only in groups
+     * with a witness, so the next operation can meet replicas that are behind.
      */
     static void settle(Cluster cluster) {
         cluster.awaitUntil("reachable hosts are connected", () -> isConnected(cluster));
-        for (GroupModel group : cluster.groups) {
-            for (String host : Cluster.hosts(cluster::isReachable)) {
-                if (group.state(host) == ReplicaState.RUNNING && !group.members.containsKey(host)) {
-                    cluster.awaitUntil(
-                            host + " closes its removed replica of group " + group.id,
-                            () -> !cluster.machines(group, host).isOpen());
-                    group.setState(host, ReplicaState.ABSENT);
-                }
-            }
-            cluster.serving(group)
+        for (GroupModel group : cluster.allGroups) {
+            awaitDeletions(cluster, group);
+            cluster.active(group)
                     .forEach(host -> cluster.await(cluster.host(host).ready(group.id, TIMEOUT)));
         }
         cluster.awaitUntil(
                 "every group agrees on a leader",
                 () -> cluster.groups.stream().allMatch(group -> hasLeader(cluster, group)));
+        cluster.groups.forEach(group -> awaitSecondCopy(cluster, group));
         checkInvariants(cluster);
+    }
+
+    private static void awaitDeletions(Cluster cluster, GroupModel group) {
+        if (group.members.isEmpty() && group.tombstones.stream().noneMatch(cluster::isReachable)) {
+            return; // no reachable host knows that the group was destroyed
+        }
+        for (String host : Cluster.hosts(cluster::isReachable)) {
+            if (group.state(host) == ReplicaState.RUNNING && !group.members.containsKey(host)) {
+                cluster.awaitUntil(
+                        host + " deletes its replica of group " + group.id, () -> isDeleted(cluster, group, host));
+                group.setState(host, ReplicaState.ABSENT);
+            }
+        }
+    }
+
+    static boolean isDeleted(Cluster cluster, GroupModel group, String host) {
+        ListMachines machines = cluster.machines(group, host);
+        return !machines.isOpen()
+                && !cluster.isRecorded(group, host)
+                && !(cluster.setup.resolver() && machines.hasStoredState());
+    }
+
+    /** A group with a witness survives the loss of its leader only after another voter has caught up. */
+    private static void awaitSecondCopy(Cluster cluster, GroupModel group) {
+        if (group.members.containsValue(MemberRole.WITNESS)) {
+            cluster.servingVoters(group).forEach(host -> cluster.read(group, host));
+            cluster.stage.runFor(3 * Cluster.LAG_MS); // the leader receives the acknowledgements
+        }
     }
 
     private static boolean isConnected(Cluster cluster) {
@@ -46,7 +68,7 @@ final class ClusterChecks {
         String leader = cluster.leader(group);
         return cluster.serves(group, leader)
                 && group.isVoter(leader)
-                && cluster.serving(group).stream()
+                && cluster.active(group).stream()
                                 .map(host -> cluster.host(host).leader(group.id))
                                 .distinct()
                                 .count()
@@ -58,7 +80,7 @@ final class ClusterChecks {
                 .hosts()
                 .forEach((name, host) ->
                         assertThat(host.health().live()).as("%s is live", name).isTrue());
-        for (GroupModel group : cluster.groups) {
+        for (GroupModel group : cluster.allGroups) {
             for (String host : Cluster.HOSTS) {
                 assertThat(cluster.machines(group, host).violations)
                         .as("group %d on %s", group.id, host)
@@ -67,17 +89,29 @@ final class ClusterChecks {
         }
     }
 
+    private static boolean isHealthy(Cluster cluster, String host) {
+        HostHealth health = cluster.host(host).health();
+        long singleCopies = cluster.groups.stream()
+                .filter(group -> group.hasSingleCopy() && group.isVoter(host))
+                .count();
+        return health.live()
+                && health.ready()
+                && health.problems().size() == singleCopies
+                && health.problems().stream().allMatch(problem -> problem.contains("single copy"));
+    }
+
     /** Ends all faults. Every member must then serve the model, and every host must be healthy and close cleanly. */
     static void finish(Cluster cluster) {
         cluster.log("final check");
         Cluster.HOSTS.forEach(host -> HostOperations.restore(cluster, host));
-        for (GroupModel group : cluster.groups) {
+        for (GroupModel group : cluster.allGroups) {
             Cluster.HOSTS.forEach(host -> ReplicaOperations.restore(cluster, group, host));
         }
         settle(cluster);
         for (GroupModel group : cluster.groups) {
             Cluster.HOSTS.forEach(host -> DataOperations.write(cluster, group, host, ListMachines.HEADER_BYTES));
-            for (String host : group.members.keySet()) {
+            group.sessions.forEach(session -> session.repeatAll(cluster.leader(group)));
+            for (String host : cluster.serving(group)) {
                 assertThat(cluster.read(group, host))
                         .as("group %d on %s", group.id, host)
                         .isEqualTo(group.data);
@@ -86,11 +120,10 @@ final class ClusterChecks {
                         .isEqualTo(group.members);
             }
         }
-        HostHealth healthy = new HostHealth(true, true, List.of());
+        Cluster.HOSTS.forEach(host -> GroupOperations.checkRecorded(cluster, host));
+
         cluster.awaitUntil(
-                "every host is healthy",
-                () -> cluster.stage.hosts().values().stream()
-                        .allMatch(host -> host.health().equals(healthy)));
+                "every host is healthy", () -> Cluster.HOSTS.stream().allMatch(host -> isHealthy(cluster, host)));
         Cluster.HOSTS.forEach(host -> HostOperations.shutDown(cluster, host, true));
         checkInvariants(cluster);
     }

@@ -13,8 +13,17 @@ import net.jqwik.api.Combinators;
  * @param seed of the simulator
  * @param kinds the state machine kind of each group
  * @param voters number of initial members of each group
+ * @param resolver whether the hosts have a {@code ReplicaResolver}
+ * @param observed whether the hosts have a listener and metrics
  */
-record ClusterSetup(long seed, List<StateMachineKind> kinds, int voters, boolean applyWithStep, boolean autoSnapshots) {
+record ClusterSetup(
+        long seed,
+        List<StateMachineKind> kinds,
+        int voters,
+        boolean applyWithStep,
+        boolean autoSnapshots,
+        boolean resolver,
+        boolean observed) {
     static final int SNAPSHOT_AFTER_ENTRIES = 8;
 
     static Arbitrary<ClusterSetup> arbitrary() {
@@ -26,6 +35,8 @@ record ClusterSetup(long seed, List<StateMachineKind> kinds, int voters, boolean
                                 .ofMinSize(1)
                                 .ofMaxSize(3),
                         Arbitraries.of(3, 3, 3, 1, 2, 4),
+                        flag,
+                        flag,
                         flag,
                         flag)
                 .as(ClusterSetup::new);

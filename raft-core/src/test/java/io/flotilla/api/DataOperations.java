@@ -38,14 +38,16 @@ final class DataOperations {
 
     private DataOperations() {}
 
-    static void write(Cluster cluster, GroupModel group, String host, int commandBytes) {
+    static ProposalResult write(Cluster cluster, GroupModel group, String host, int commandBytes) {
         int id = cluster.nextCommandId();
         cluster.log("group " + group.id + " on " + host + ": propose " + id + ", " + commandBytes + " bytes");
         byte[] command = ListMachines.command(id, commandBytes, 0);
-        commit(group, id, cluster.await(cluster.host(host).propose(group.id, command, TIMEOUT)));
+        ProposalResult result = cluster.await(cluster.host(host).propose(group.id, command, TIMEOUT));
+        commit(group, id, result);
+        return result;
     }
 
-    private static void commit(GroupModel group, int id, ProposalResult result) {
+    static void commit(GroupModel group, int id, ProposalResult result) {
         group.data.add(id);
         assertThat(result.value()).as("position of proposal %d", id).isEqualTo(group.data.size());
     }

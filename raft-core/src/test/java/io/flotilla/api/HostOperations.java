@@ -10,6 +10,7 @@ import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.api.Cluster.HostState;
 import io.flotilla.api.GroupModel.ReplicaState;
+import io.flotilla.statemachine.StateMachineFactory;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -56,7 +57,7 @@ final class HostOperations {
         InFlightWrites.around(step, () -> shutDown(step.cluster, victim, step.flip()));
     }
 
-    private static void restart(Step step, List<String> hosts) {
+    static void restart(Step step, List<String> hosts) {
         InFlightWrites.around(step, () -> {
             boolean clean = step.flip();
             hosts.forEach(host -> shutDown(step.cluster, host, clean));
@@ -72,7 +73,7 @@ final class HostOperations {
         cluster.stage.crash(host);
         // Reset the peers' connections. On a half-open one, a later call could rightly fail with an unknown outcome.
         Cluster.hosts(peer -> !peer.equals(host)).forEach(peer -> cluster.stage.setCut(peer, host, true));
-        cluster.groups.forEach(group -> cluster.machines(group, host).crash());
+        cluster.allGroups.forEach(group -> cluster.machines(group, host).crash());
         cluster.setState(host, HostState.DOWN);
     }
 
@@ -99,10 +100,16 @@ final class HostOperations {
         cluster.setState(host, HostState.UP);
         if (wasDown) {
             NodeHost node = cluster.stage.start(host);
-            for (GroupModel group : cluster.groups) {
+            Map<Long, StateMachineFactory> factories = new TreeMap<>();
+            for (GroupModel group : cluster.allGroups) {
                 if (group.state(host) == ReplicaState.RUNNING || group.state(host) == ReplicaState.QUARANTINED) {
-                    node.startReplica(group.id, cluster.machines(group, host).factory());
+                    factories.put(group.id, cluster.machines(group, host).factory());
                 }
+            }
+            if (cluster.setup.resolver()) {
+                assertThat(node.groups().startAll(factories::get)).isEmpty();
+            } else {
+                factories.forEach(node::startReplica);
             }
         }
     }

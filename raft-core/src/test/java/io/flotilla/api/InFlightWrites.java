@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.client.SessionCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,10 +15,14 @@ import java.util.concurrent.CompletableFuture;
 final class InFlightWrites {
     private record Write(int id, NodeHost host, CompletableFuture<ProposalResult> future) {}
 
+    /** The writes that belong to a session. Their host retries them. */
+    private record Retried(Write write, String host, SessionCommand command) {}
+
     private final Step step;
+    private final List<Retried> retried = new ArrayList<>();
     private final List<Write> writes = new ArrayList<>();
 
-    /** Proposes {@code count} commands on random hosts without waiting for them. */
+    /** Proposes {@code count} commands on random hosts, and some more through sessions, without waiting. */
     InFlightWrites(Step step, int count) {
         this.step = step;
         for (int i = 0; i < count; i++) {
@@ -25,8 +30,26 @@ final class InFlightWrites {
             NodeHost host = step.on(step.proposer(), "start proposal " + id);
             byte[] command = ListMachines.command(id, ListMachines.HEADER_BYTES, 0);
             writes.add(new Write(id, host, host.propose(step.group.id, command, TIMEOUT)));
+            if (step.flip()) {
+                startSessionWrite();
+            }
             step.cluster.stage.runFor(step.pick(List.of(0, 0, 1)));
         }
+    }
+
+    private void startSessionWrite() {
+        List<SessionModel> open =
+                step.group.sessions.stream().filter(session -> !session.closed).toList();
+        if (open.isEmpty()) {
+            return;
+        }
+        int id = step.cluster.nextCommandId();
+        SessionCommand command = step.pick(open).prepare(id);
+        String caller = step.proposer();
+        NodeHost host = step.on(caller, "start proposal " + id + " as " + command);
+        Write write = new Write(id, host, host.propose(command, TIMEOUT));
+        writes.add(write);
+        retried.add(new Retried(write, caller, command));
     }
 
     /** Runs an action that may change the leader, sometimes with proposals in flight. */
@@ -54,6 +77,22 @@ final class InFlightWrites {
         ClusterChecks.settle(step.cluster);
         step.cluster.stage.runFor(10 * Cluster.LAG_MS); // proposals with an unknown outcome can still commit
         compareWithGroup();
+        retried.forEach(this::checkRetried);
+    }
+
+    /** A session write is applied unless its own host failed. A repeat then applies it, but never a second time. */
+    private void checkRetried(Retried each) {
+        Cluster cluster = step.cluster;
+        cluster.covered.add("session write during a fault");
+        if (cluster.routes(step.group, each.host) && cluster.host(each.host).equals(each.write.host)) {
+            assertThat(step.group.data).contains(each.write.id);
+            SessionModel.checkAnswer(cluster, step.group, each.write.id, each.write.future);
+        }
+        SessionModel.checkAnswer(
+                cluster,
+                step.group,
+                each.write.id,
+                step.on(step.proposer(), "repeat " + each.command).propose(each.command, TIMEOUT));
     }
 
     private void compareWithGroup() {

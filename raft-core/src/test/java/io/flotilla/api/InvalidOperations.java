@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
@@ -39,29 +40,33 @@ final class InvalidOperations {
                             step.on(step.pickHost(step::isVacant), "calls that need a replica"),
                             step.group.id)));
 
-    private static final long UNKNOWN_GROUP = 99;
+    static final long UNKNOWN_GROUP = 99;
 
     private InvalidOperations() {}
 
     private static void invalidHostId(Step step) {
         String id = step.pick(List.of("", "x".repeat(300), "é".repeat(128)));
-        NodeHost host = step.on(step.member(), "membership calls with a host id of " + id.length() + " characters");
+        NodeHost host = step.on(step.anyHost(), "membership calls with a host id of " + id.length() + " characters");
         assertInvalid(step, () -> host.addMember(step.group.id, id, "h9:1", TIMEOUT));
         assertInvalid(step, () -> host.removeMember(step.group.id, id, TIMEOUT));
         assertInvalid(step, () -> host.reconfigure(step.group.id, Map.of(id, MemberSpec.voter("h9:1")), TIMEOUT));
     }
 
     private static void invalidMembership(Step step) {
-        NodeHost host = step.on(step.member(), "invalid membership calls");
+        NodeHost host = step.on(step.anyHost(), "invalid membership calls");
         long group = step.group.id;
         for (String outsider : Cluster.hosts(other -> !step.group.members.containsKey(other))) {
             assertInvalid(step, () -> host.removeMember(group, outsider, TIMEOUT));
         }
         List<String> voters = Cluster.hosts(step.group::isVoter);
-        if (voters.size() == 1) {
+        if (!GroupModel.isValid(step.group.membersWithout(voters.get(0)))) {
             assertInvalid(step, () -> host.removeMember(group, voters.get(0), TIMEOUT));
         }
         assertInvalid(step, () -> host.reconfigure(group, Map.of(), TIMEOUT));
+        assertInvalid(step, () -> host.reconfigure(group, Map.of("h1", MemberSpec.witness("")), TIMEOUT));
+        String member = step.pick(List.copyOf(step.group.members.keySet()));
+        MemberSpec converted = step.group.isWitness(member) ? MemberSpec.voter("") : MemberSpec.witness("");
+        assertInvalid(step, () -> host.groups().setMember(group, member, converted, TIMEOUT));
         assertInvalid(step, () -> host.reconfigure(group, Map.of("h1", MemberSpec.learner("")), TIMEOUT));
         assertInvalid(step, () -> host.addMember(group, "h9", "no port", TIMEOUT));
         assertInvalid(step, () -> host.addMember(group, "h9", "x".repeat(70_000) + ":1", TIMEOUT));
@@ -69,7 +74,7 @@ final class InvalidOperations {
 
     private static void invalidTransfer(Step step) {
         String target = step.pickHost(host -> !step.group.isVoter(host));
-        NodeHost host = step.on(step.member(), "transferLeadership to non-voter " + target);
+        NodeHost host = step.on(step.anyHost(), "transferLeadership to non-voter " + target);
         assertInvalid(step, () -> host.transferLeadership(step.group.id, target, TIMEOUT));
         assertInvalid(step, () -> host.transferLeadership(step.group.id, step.pick(List.of(-1L, 0L, 9_999L)), TIMEOUT));
     }
@@ -86,6 +91,14 @@ final class InvalidOperations {
         cluster.assertRefused(DeadlineExceeded.class, () -> host.read(group, QUERY, expired));
         cluster.assertRefused(LookupFailed.class, () -> host.read(group, "unknown", TIMEOUT));
         cluster.assertRefused(LookupFailed.class, () -> host.staleRead(group, "unknown"));
+        assertInvalid(step, () -> host.reads().atIndex(group, -1, QUERY, TIMEOUT));
+        assertInvalid(step, () -> host.reads().log(group, 0, 1));
+        assertInvalid(step, () -> host.reads().log(group, 1, step.pick(List.of(-1, 0, (64 << 20) + 1))));
+        Duration lease = step.pick(List.of(Duration.ofMillis(-1), Duration.ofNanos(1), Duration.ofMillis(60_001)));
+        assertInvalid(step, () -> host.groups().setLease(group, lease, TIMEOUT));
+        assertInvalid(step, () -> host.groups().deleteReplica(group));
+        cluster.assertRefused(DeadlineExceeded.class, () -> host.openSession(group, expired));
+        cluster.assertRefused(DeadlineExceeded.class, () -> host.groups().destroy(group, expired));
         StateMachineFactory factory = cluster.machines(step.group, caller).factory();
         assertThatThrownBy(() -> host.startReplica(group, factory)).isInstanceOf(InvalidRequest.class);
         assertThatThrownBy(() -> host.startReplica(UNKNOWN_GROUP, factory)).isInstanceOf(InvalidRequest.class);
@@ -95,8 +108,8 @@ final class InvalidOperations {
     private static void unknownGroup(Step step) {
         NodeHost host = step.on(step.proposer(), "calls for an unknown group");
         assertNoReplica(step.cluster, host, UNKNOWN_GROUP);
-        step.cluster.assertRefused(
-                UnknownGroup.class, () -> host.propose(UNKNOWN_GROUP, new byte[HEADER_BYTES], TIMEOUT));
+        routedCalls(host, UNKNOWN_GROUP).forEach(call -> step.cluster.assertRefused(UnknownGroup.class, call));
+        step.cluster.assertRefused(UnknownGroup.class, () -> host.groups().destroy(UNKNOWN_GROUP, TIMEOUT));
         step.cluster.assertRefused(UnknownGroup.class, () -> host.stopReplica(UNKNOWN_GROUP));
         step.cluster.assertRefused(UnknownGroup.class, () -> host.resume(UNKNOWN_GROUP));
         step.cluster.assertRefused(UnknownGroup.class, () -> host.leader(UNKNOWN_GROUP));
@@ -114,10 +127,24 @@ final class InvalidOperations {
         cluster.assertRefused(UnknownGroup.class, () -> host.snapshot(group, TIMEOUT));
         cluster.assertRefused(
                 UnknownGroup.class, () -> host.exportSnapshot(group, Path.of("target", "never-exported")));
-        cluster.assertRefused(UnknownGroup.class, () -> host.membership(group, TIMEOUT));
-        cluster.assertRefused(UnknownGroup.class, () -> host.addMember(group, "h1", "", TIMEOUT));
-        cluster.assertRefused(UnknownGroup.class, () -> host.removeMember(group, "h1", TIMEOUT));
-        cluster.assertRefused(UnknownGroup.class, () -> host.transferLeadership(group, 1, TIMEOUT));
+        cluster.assertRefused(UnknownGroup.class, () -> host.reads().withLease(group, QUERY, TIMEOUT));
+        cluster.assertRefused(UnknownGroup.class, () -> host.reads().atIndex(group, 0, QUERY, TIMEOUT));
+        cluster.assertRefused(UnknownGroup.class, () -> host.reads().log(group, 1, 1));
+        cluster.assertRefused(UnknownGroup.class, () -> host.groups().deleteReplica(group));
+    }
+
+    /** The calls that are routed to the leader. */
+    static List<Supplier<CompletableFuture<?>>> routedCalls(NodeHost host, long group) {
+        return List.of(
+                () -> host.propose(group, new byte[HEADER_BYTES], TIMEOUT),
+                () -> host.read(group, ListMachines.ByteQuery.IDS.bytes(), TIMEOUT),
+                () -> host.membership(group, TIMEOUT),
+                () -> host.addMember(group, "h1", "", TIMEOUT),
+                () -> host.removeMember(group, "h1", TIMEOUT),
+                () -> host.transferLeadership(group, 1, TIMEOUT),
+                () -> host.openSession(group, TIMEOUT),
+                () -> host.groups().findLeader(group, TIMEOUT),
+                () -> host.groups().setLease(group, Duration.ofSeconds(1), TIMEOUT));
     }
 
     private static <T extends @Nullable Object> void assertInvalid(Step step, Supplier<T> call) {

@@ -1,5 +1,6 @@
 package io.flotilla.api;
 
+import io.flotilla.config.Limits;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.ConcurrentStateMachine;
@@ -19,12 +20,14 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,10 +35,22 @@ import org.jspecify.annotations.Nullable;
  * command ids, so a lost, repeated or reordered command is visible. Also detects instances that overlap.
  */
 final class ListMachines {
-    /** The query for the whole list. Any other query throws. */
+    /** The query for the whole list. Any query other than this and a {@link ByteQuery} throws. */
     static final String QUERY = "ids";
 
     static final int HEADER_BYTES = 2 * Integer.BYTES;
+
+    /** The queries that can be sent to another host. */
+    enum ByteQuery {
+        IDS,
+        NULL_ANSWER,
+        OVERSIZED_ANSWER,
+        OBJECT_ANSWER;
+
+        byte[] bytes() {
+            return name().getBytes(StandardCharsets.UTF_8);
+        }
+    }
 
     private record State(List<Integer> ids, long index) {}
 
@@ -68,6 +83,11 @@ final class ListMachines {
     }
 
     static List<Integer> ids(@Nullable Object answer) {
+        if (answer instanceof byte[] bytes) {
+            return IntStream.range(0, bytes.length / Integer.BYTES)
+                    .mapToObj(ByteBuffer.wrap(bytes).asIntBuffer()::get)
+                    .toList();
+        }
         return ((State) Objects.requireNonNull(answer)).ids;
     }
 
@@ -89,6 +109,17 @@ final class ListMachines {
 
     boolean isOpen() {
         return current != null;
+    }
+
+    boolean hasStoredState() {
+        return !disk.isEmpty();
+    }
+
+    void deleteState(long replicaId) {
+        if (current != null) {
+            violations.add("the state of replica " + replicaId + " was deleted while a state machine was open");
+        }
+        disk.remove(replicaId);
     }
 
     /** Drops the open instance and its unsynced state. */
@@ -132,9 +163,21 @@ final class ListMachines {
         }
 
         @Override
-        public Object lookup(Object query) {
+        public @Nullable Object lookup(Object query) {
             if (current != this) {
                 throw new IllegalStateException("the state machine is closed");
+            }
+            if (query instanceof byte[] bytes) {
+                return switch (ByteQuery.valueOf(new String(bytes, StandardCharsets.UTF_8))) {
+                    case IDS -> {
+                        ByteBuffer answer = ByteBuffer.allocate(state.ids.size() * Integer.BYTES);
+                        state.ids.forEach(answer::putInt);
+                        yield answer.array();
+                    }
+                    case NULL_ANSWER -> null;
+                    case OVERSIZED_ANSWER -> new byte[Limits.MAX_PAYLOAD_BYTES + 1];
+                    case OBJECT_ANSWER -> state;
+                };
             }
             if (!query.equals(QUERY)) {
                 throw new IllegalArgumentException("unknown query " + query);

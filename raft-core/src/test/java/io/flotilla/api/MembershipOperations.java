@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException.DeadlineExceeded;
 import io.flotilla.FlotillaException.MembershipChanged;
 import io.flotilla.GroupInfo;
+import io.flotilla.Groups;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ReplicaRole;
 import io.flotilla.api.Cluster.HostState;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.config.GroupConfig;
@@ -30,9 +32,10 @@ final class MembershipOperations {
             new Operation("add or remove", 14, step -> edit(step, 1)),
             new Operation("add and remove concurrently", 10, step -> edit(step, 2)),
             new Operation("reconfigure", 14, MembershipOperations::reconfigure),
+            new Operation("set member", 8, MembershipOperations::setMember),
             new Operation("cancel addition", 3, MembershipOperations::cancelAddition),
             new Operation("cancel removal", 6, MembershipOperations::cancelRemoval),
-            new Operation("membership", 4, step -> check(step.cluster, step.group, step.member())),
+            new Operation("membership", 4, step -> check(step.cluster, step.group, step.anyHost())),
             new Operation("transfer leadership", 8, MembershipOperations::transfer));
 
     private MembershipOperations() {}
@@ -43,6 +46,7 @@ final class MembershipOperations {
         MembershipEntry entry = cluster.await(cluster.host(host).membership(group.id, TIMEOUT));
         assertThat(GroupModel.roles(entry.membership())).as("members").isEqualTo(group.members);
         assertThat(entry.membership().isChanging()).as("a change is pending").isFalse();
+        assertThat(entry.membership().features().leaseMs()).as("lease").isEqualTo(group.leaseMs);
         return entry;
     }
 
@@ -58,16 +62,14 @@ final class MembershipOperations {
                 target.put(subject, MemberRole.VOTER);
             } else {
                 target.remove(subject);
-                SortedMap<String, MemberRole> alone = new TreeMap<>(step.group.members);
-                alone.remove(subject);
-                requireQuorum(step, alone);
+                requireQuorum(step, step.group.membersWithout(subject));
             }
         }
         requireQuorum(step, target);
         // A host that another call removes may no longer be a member when its own call is handled.
         List<String> callers = subjects.stream()
-                .map(subject -> step.pickHost(host ->
-                        step.cluster.serves(step.group, host) && (target.containsKey(host) || host.equals(subject))))
+                .map(subject -> step.pickHost(host -> step.cluster.routes(step.group, host)
+                        && (target.containsKey(host) || host.equals(subject) || step.isVacant(host))))
                 .toList();
         change(step, target, () -> {
             List<CompletableFuture<Membership>> calls = new ArrayList<>();
@@ -90,12 +92,28 @@ final class MembershipOperations {
         });
     }
 
+    /** Adds a witness or a learner. */
+    private static void setMember(Step step) {
+        String subject = step.pickHost(step::isVacant);
+        MemberRole role = step.pick(List.of(MemberRole.WITNESS, MemberRole.WITNESS, MemberRole.LEARNER));
+        SortedMap<String, MemberRole> target = new TreeMap<>(step.group.members);
+        target.put(subject, role);
+        requireQuorum(step, target);
+        String caller = step.anyHost();
+        change(step, target, () -> {
+            Groups groups = step.on(caller, "setMember " + subject + " " + role).groups();
+            MemberSpec spec = new MemberSpec(role, Cluster.address(subject));
+            assertThat(GroupModel.roles(step.cluster.await(groups.setMember(step.group.id, subject, spec, TIMEOUT))))
+                    .isEqualTo(target);
+        });
+    }
+
     private static void reconfigure(Step step) {
         SortedMap<String, MemberRole> target = new TreeMap<>(step.group.members);
         for (String host : Cluster.HOSTS) {
             if (step.pick(List.of(false, false, false, false, true))) {
                 target.remove(host);
-            } else if (isUsable(step, host) && step.flip()) {
+            } else if (isUsable(step, host) && !step.group.isWitness(host) && step.flip()) {
                 target.put(host, step.flip() ? MemberRole.VOTER : MemberRole.LEARNER);
             }
         }
@@ -103,14 +121,16 @@ final class MembershipOperations {
         Map<String, MemberSpec> before = specs(step.group.members);
         long index =
                 check(step.cluster, step.group, step.cluster.leader(step.group)).index();
-        String caller = step.member();
+        String caller = step.anyHost();
         boolean conditional = step.flip();
         change(step, target, () -> {
             NodeHost host = step.on(caller, "reconfigure " + target + (conditional ? " at index " + index : ""));
             CompletableFuture<Membership> call = conditional
                     ? host.reconfigure(step.group.id, specs(target), index, TIMEOUT)
                     : host.reconfigure(step.group.id, specs(target), TIMEOUT);
-            if (step.group.isVoter(caller) || target.containsKey(caller)) {
+            if (!step.group.isLearner(caller)
+                    || !step.cluster.serves(step.group, caller)
+                    || target.containsKey(caller)) {
                 assertThat(GroupModel.roles(step.cluster.await(call))).isEqualTo(target);
             } else {
                 // As documented, a learner that the change removes cannot see the result. The change must still happen.
@@ -129,7 +149,7 @@ final class MembershipOperations {
             }
         });
         if (conditional && !before.equals(specs(target))) {
-            NodeHost host = step.on(step.member(), "reconfigure back at stale index " + index);
+            NodeHost host = step.on(step.anyHost(), "reconfigure back at stale index " + index);
             step.cluster.assertRefused(
                     MembershipChanged.class, () -> host.reconfigure(step.group.id, before, index, TIMEOUT));
         }
@@ -140,17 +160,28 @@ final class MembershipOperations {
         InFlightWrites.around(step, () -> {
             List<String> joining = Cluster.hosts(host -> target.containsKey(host) && step.isVacant(host));
             for (String host : joining) {
-                step.on(host, "startReplica(joining)");
-                step.cluster.start(step.group, host, GroupConfig.joining(step.group.id));
+                if (step.cluster.setup.resolver() && step.flip()) {
+                    step.on(host, "the resolver accepts");
+                    step.group.accepting.add(host);
+                    step.group.setState(host, ReplicaState.RUNNING);
+                } else {
+                    step.on(host, "startReplica(joining)");
+                    step.cluster.start(step.group, host, GroupConfig.joining(step.group.id));
+                }
             }
             calls.run();
             for (String host : joining) {
-                if (step.cluster.state(host) == HostState.LAGGING) {
+                if (step.cluster.state(host) == HostState.LAGGING || step.group.accepting.contains(host)) {
                     // A delayed, withdrawn invitation may fail an early ready() call, but the join must go on.
                     step.cluster.awaitUntil(
-                            host + " joins", () -> hasReplica(step, host, info -> info.lastIndex() > 0));
+                            host + " joins",
+                            () -> hasReplica(
+                                    step,
+                                    host,
+                                    info -> info.lastIndex() > 0 && info.replicaRole() != ReplicaRole.REMOVED));
                 }
             }
+            step.group.accepting.clear();
             step.group.members.clear();
             step.group.members.putAll(target);
         });
@@ -161,16 +192,16 @@ final class MembershipOperations {
     /** Adds a host that never starts its replica, then withdraws the pending change. */
     private static void cancelAddition(Step step) {
         String absent = step.pickHost(host -> step.group.state(host) == ReplicaState.ABSENT);
-        NodeHost host = step.on(step.member(), "addMember " + absent + ", which does not join");
+        NodeHost host = step.on(step.anyHost(), "addMember " + absent + ", which does not join");
         assertThat(step.cluster.failure(
                         () -> host.addMember(step.group.id, absent, Cluster.address(absent), SHORT_TIMEOUT)))
                 .isInstanceOf(DeadlineExceeded.class);
         step.cluster.await(
                 step.flip()
-                        ? step.on(step.member(), "removeMember " + absent).removeMember(step.group.id, absent, TIMEOUT)
-                        : step.on(step.member(), "reconfigure back")
+                        ? step.on(step.anyHost(), "removeMember " + absent).removeMember(step.group.id, absent, TIMEOUT)
+                        : step.on(step.anyHost(), "reconfigure back")
                                 .reconfigure(step.group.id, specs(step.group.members), TIMEOUT));
-        check(step.cluster, step.group, step.member());
+        check(step.cluster, step.group, step.anyHost());
     }
 
     /** A removal that would leave no reachable quorum must stay pending, not stop the group, and be cancellable. */
@@ -178,21 +209,19 @@ final class MembershipOperations {
         Cluster cluster = step.cluster;
         GroupModel group = step.group;
         String needed = step.pickHost(host -> cluster.serves(group, host) && group.isVoter(host));
-        SortedMap<String, MemberRole> rest = new TreeMap<>(group.members);
-        rest.remove(needed);
-        step.require(rest.containsValue(MemberRole.VOTER)
-                && !GroupModel.hasQuorum(rest, host -> cluster.serves(group, host)));
+        SortedMap<String, MemberRole> rest = group.membersWithout(needed);
+        step.require(GroupModel.isValid(rest) && !GroupModel.hasQuorum(rest, host -> cluster.isActive(group, host)));
         // The leader needs an election timeout to notice an unavailable voter. Reads must not hide it.
         for (int i = 0; i < 10; i++) {
             assertThat(cluster.read(group, step.member())).isEqualTo(group.data);
             cluster.stage.runFor(GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS / 4);
         }
-        NodeHost host = step.on(step.member(), "removeMember " + needed + ", which the quorum needs");
+        NodeHost host = step.on(step.anyHost(), "removeMember " + needed + ", which the quorum needs");
         assertThat(cluster.failure(() -> host.removeMember(group.id, needed, SHORT_TIMEOUT)))
                 .isInstanceOf(DeadlineExceeded.class);
         DataOperations.write(cluster, group, step.proposer(), ListMachines.HEADER_BYTES);
-        cluster.await(step.on(step.member(), "addMember " + needed).addMember(group.id, needed, "", TIMEOUT));
-        check(cluster, group, step.member());
+        cluster.await(step.on(step.anyHost(), "addMember " + needed).addMember(group.id, needed, "", TIMEOUT));
+        check(cluster, group, step.anyHost());
     }
 
     private static void transfer(Step step) {
@@ -201,7 +230,7 @@ final class MembershipOperations {
         InFlightWrites.around(step, () -> {
             boolean byHost = step.flip();
             NodeHost host =
-                    step.on(step.member(), "transferLeadership to " + target + (byHost ? "" : " by replica id"));
+                    step.on(step.anyHost(), "transferLeadership to " + target + (byHost ? "" : " by replica id"));
             step.cluster.await(
                     byHost
                             ? host.transferLeadership(step.group.id, target, TIMEOUT)
@@ -215,12 +244,12 @@ final class MembershipOperations {
                 .anyMatch(info -> info.groupId() == step.group.id && condition.test(info));
     }
 
-    private static void requireQuorum(Step step, Map<String, MemberRole> members) {
-        step.require(GroupModel.hasQuorum(members, host -> isUsable(step, host)));
+    static void requireQuorum(Step step, Map<String, MemberRole> members) {
+        step.require(GroupModel.isValid(members) && GroupModel.hasQuorum(members, host -> isUsable(step, host)));
     }
 
     private static boolean isUsable(Step step, String host) {
-        return step.isVacant(host) || step.cluster.serves(step.group, host);
+        return step.isVacant(host) || step.cluster.isActive(step.group, host);
     }
 
     private static Map<String, MemberSpec> specs(Map<String, MemberRole> members) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Random sequences of {@code NodeHost} calls and faults must agree with a model of data and membership. */
 class PublicApiProperties {
-    private static final int STEPS = 50;
+    private static final int STEPS = 71;
 
     static final List<Operation> OPERATIONS = Stream.of(
                     DataOperations.ALL,
@@ -29,6 +29,12 @@ class PublicApiProperties {
                     SnapshotOperations.ALL,
                     ReplicaOperations.ALL,
                     HostOperations.ALL,
+                    SessionOperations.ALL,
+                    ReadOperations.ALL,
+                    GroupOperations.ALL,
+                    LeaderOperations.ALL,
+                    ObserverOperations.ALL,
+                    TypedOperations.ALL,
                     InvalidOperations.ALL)
             .flatMap(List::stream)
             .toList();
@@ -55,7 +61,17 @@ class PublicApiProperties {
         public void onSuccess() {
             assertThat(covered)
                     .containsAll(OPERATIONS.stream().map(Operation::name).toList())
-                    .contains("on leader", "on follower", "on lagging", "on learner", "on non-member");
+                    .contains(
+                            "on leader",
+                            "on follower",
+                            "on lagging",
+                            "on learner",
+                            "on witness",
+                            "on non-member",
+                            "join through the resolver",
+                            "repeat after a restart",
+                            "session write during a fault",
+                            "compacted log");
         }
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException.Unavailable;
 import io.flotilla.NodeHost;
+import io.flotilla.ReplicaRole;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.config.GroupConfig;
 import java.util.List;
@@ -33,14 +34,14 @@ final class ReplicaOperations {
     }
 
     private static void restart(Step step) {
-        String host = step.member();
+        String host = step.pick(step.cluster.active(step.group));
         InFlightWrites.around(step, () -> {
             stop(step, host);
             restore(step.cluster, step.group, host);
         });
     }
 
-    private static void stop(Step step, String host) {
+    static void stop(Step step, String host) {
         step.cluster.await(step.on(host, "stopReplica").stopReplica(step.group.id));
         assertThat(step.cluster.machines(step.group, host).isOpen())
                 .as("state machine is open after stop")
@@ -50,12 +51,13 @@ final class ReplicaOperations {
 
     private static void quarantine(Step step) {
         String host = expendable(step);
+        step.require(!step.group.isWitness(host));
         NodeHost node = step.on(host, "fail the next update");
         assertThat(step.cluster.read(step.group, host)).isEqualTo(step.group.data);
         step.cluster.machines(step.group, host).failUpdates = true;
         InFlightWrites writes = new InFlightWrites(step, 2);
         step.cluster.awaitUntil(
-                host + " is quarantined", () -> node.info(step.group.id).role().equals("quarantined"));
+                host + " is quarantined", () -> node.info(step.group.id).replicaRole() == ReplicaRole.QUARANTINED);
         step.cluster.machines(step.group, host).failUpdates = false;
         step.group.setState(host, ReplicaState.QUARANTINED);
         writes.checkOutcomes();
@@ -90,8 +92,8 @@ final class ReplicaOperations {
         return group.state(host) == ReplicaState.STOPPED || group.state(host) == ReplicaState.QUARANTINED;
     }
 
-    private static String expendable(Step step) {
+    static String expendable(Step step) {
         return step.pickHost(
-                host -> step.cluster.serves(step.group, host) && step.cluster.hasQuorumWithout(step.group, host));
+                host -> step.cluster.isActive(step.group, host) && step.cluster.hasQuorumWithout(step.group, host));
     }
 }

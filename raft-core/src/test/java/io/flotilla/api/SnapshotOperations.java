@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Taking, exporting and installing snapshots. */
 final class SnapshotOperations {
@@ -94,13 +95,18 @@ final class SnapshotOperations {
     }
 
     private static List<Integer> exportedData(Step step, String host, boolean linearizable) {
+        return withExport(step, host, linearizable, file -> importedData(step.group, file));
+    }
+
+    /** Exports a snapshot to a temporary file, which exists while {@code reader} runs. */
+    static <T> T withExport(Step step, String host, boolean linearizable, Function<Path, T> reader) {
         try {
             Path file = Files.createTempFile("flotilla-export", ".snapshot");
             try {
                 SnapshotInfo info = step.on(host, "exportSnapshot").exportSnapshot(step.group.id, file);
                 assertThat(info.linearizable()).as("export is linearizable").isEqualTo(linearizable);
                 assertThat(file).hasSize(info.bytes());
-                return importedData(step.group, file);
+                return reader.apply(file);
             } finally {
                 Files.deleteIfExists(file);
             }

@@ -46,14 +46,21 @@ final class Step {
         return caller(host -> cluster.serves(group, host));
     }
 
-    /** Picks a host that must accept proposals: a serving member, or a reachable host without a running replica. */
+    /** Picks a host that must accept proposals: an active member, or a reachable host without a running replica. */
     String proposer() {
-        return caller(host -> cluster.isReachable(host) && group.state(host) != ReplicaState.QUARANTINED);
+        return caller(host -> cluster.routes(group, host));
     }
 
-    /** Picks an isolated host with a running replica. */
+    /** Picks a host for a call that works anywhere. Favours members, which have more code paths. */
+    String anyHost() {
+        return flip() ? member() : proposer();
+    }
+
+    /** Picks an isolated host with a running full replica. */
     String isolatedReplica() {
-        return pickHost(host -> cluster.state(host) == HostState.ISOLATED && group.state(host) == ReplicaState.RUNNING);
+        return pickHost(host -> cluster.state(host) == HostState.ISOLATED
+                && group.state(host) == ReplicaState.RUNNING
+                && cluster.machines(group, host).isOpen());
     }
 
     private String caller(Predicate<String> filter) {
@@ -70,7 +77,7 @@ final class Step {
             return "lagging";
         }
         if (!group.isVoter(host)) {
-            return "learner";
+            return group.isWitness(host) ? "witness" : "learner";
         }
         return cluster.leader(group).equals(host) ? "leader" : "follower";
     }
