@@ -234,6 +234,16 @@ final class GroupIndex {
         }
     }
 
+    /**
+     * Lets the chunk with a replica's {@code REMOVE} record be freed, once no other record of the replica is stored.
+     * Otherwise the replica would stay in memory until compaction, which such small records rarely trigger.
+     */
+    static void releaseTombstone(ReplicaLog log, ChunkTable chunks) {
+        if (!log.alive && log.mentions == 1) {
+            moveSummary(log, 0, log.summaryOrigin, chunks);
+        }
+    }
+
     private static void kill(ReplicaLog log, int block, ChunkTable chunks) {
         chunks.addLive(chunks.get(log.sequence(block)), -(log.length(block) + JournalLayout.RECORD_ROOM));
     }

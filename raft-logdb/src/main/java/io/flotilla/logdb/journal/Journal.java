@@ -329,8 +329,12 @@ final class Journal {
                 GroupIndex.moveSummary(log, 0, log.summaryOrigin, chunks);
             }
         }
+        for (int i = 0; plan.changesStates() && i < plan.touchedCount(); i++) {
+            GroupIndex.releaseTombstone(plan.touched(i), chunks);
+        }
         for (int i = 0; i < freedMentions.size(); i++) {
             ReplicaLog log = freedMentions.get(i);
+            GroupIndex.releaseTombstone(log, chunks);
             if (!log.alive && log.mentions == 0 && log.staged == null) {
                 index.drop(log);
             }

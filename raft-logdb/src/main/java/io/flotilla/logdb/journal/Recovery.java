@@ -238,6 +238,7 @@ final class Recovery {
         index.setAlive(log, !summary.removed);
         if (summary.removed) {
             log.forget();
+            GroupIndex.releaseTombstone(log, chunks);
             return;
         }
         log.groupUid = summary.groupUid;

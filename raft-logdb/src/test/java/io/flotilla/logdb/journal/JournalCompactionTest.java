@@ -15,7 +15,10 @@ import io.flotilla.model.HardState;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.WriteBatch;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How much the journal moves, and what of: each batch has brought a large block of one replica and a small one of another, and the large ones are given up. */
 class JournalCompactionTest {
@@ -84,6 +87,41 @@ class JournalCompactionTest {
         saveLittle(db, 3);
         assertThat(chunks()).isLessThan(3);
         assertThat(store.fileBytes()).isLessThan(LARGE_BYTES);
+    }
+
+    @Test
+    void tombstoneIsFreedWithoutCompactionButOnlyAfterTheOlderRecords() throws LogDbException {
+        LogDb db = open(Compactor.Effort.DEFAULT);
+        ReplicaKey other = new ReplicaKey(12, 1);
+        db.save(batch(append(SMALL, 1, block(SMALL, 1, 2, 1)), append(other, 1, block(other, 1, 2, 1))));
+        remove(db, SMALL);
+        saveLittle(db, 3);
+        assertThat(chunks()).as("the shared chunk and the tombstone").isEqualTo(2);
+
+        remove(db, other);
+        saveLittle(db, 3);
+        assertThat(chunks()).isZero();
+        assertThat(open(Compactor.Effort.DEFAULT).recovered())
+                .map(log -> log.key())
+                .containsExactly(LARGE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void tombstoneWithoutOlderRecordsIsFreed(boolean reopen) throws LogDbException {
+        LogDb db = open(Compactor.Effort.DEFAULT);
+        db.save(batch(state(SMALL, 1, new HardState(1, 1, 0))));
+        remove(db, SMALL);
+        assertThat(chunks()).isOne();
+
+        saveLittle(reopen ? open(Compactor.Effort.DEFAULT) : db, 1);
+        assertThat(chunks()).isZero();
+    }
+
+    private static void remove(LogDb db, ReplicaKey key) throws LogDbException {
+        WriteBatch batch = new WriteBatch();
+        batch.remove(key);
+        db.save(batch);
     }
 
     @Test
