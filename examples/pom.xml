@@ -17,6 +17,7 @@
   </properties>
   <modules>
     <module>hello</module>
+    <module>ledger</module>
     <module>kv</module>
     <module>ondisk</module>
     <module>benchmark</module>

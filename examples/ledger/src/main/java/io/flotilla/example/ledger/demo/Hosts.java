@@ -1,0 +1,88 @@
+package io.flotilla.example.ledger.demo;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** The running host processes. One thread starts and stops them; any thread may call them. */
+final class Hosts implements AutoCloseable {
+    static final List<String> IDS = List.of("h1", "h2", "h3", "h4", "h5");
+    static final Duration TIMEOUT = Duration.ofSeconds(90);
+    private static final long RETRY_PAUSE_NS = 50_000_000;
+
+    private final Path directory;
+    private final List<HostProcess> started = new ArrayList<>();
+    private final Map<String, String> addresses = new TreeMap<>();
+    private final Map<String, HostProcess> serving = new ConcurrentSkipListMap<>();
+
+    Hosts(Path directory) throws IOException {
+        this.directory = Files.createDirectories(directory);
+    }
+
+    /** Starts or restarts hosts, and gives all hosts the new addresses. */
+    void start(List<String> ids) throws IOException {
+        Map<String, HostProcess> all = new TreeMap<>(serving);
+        for (String id : ids) {
+            var process = new HostProcess(id, directory);
+            started.add(process);
+            all.put(id, process);
+        }
+        all.forEach((id, process) -> addresses.put(id, process.call("address")));
+        String peers = addresses.entrySet().stream()
+                .map(peer -> peer.getKey() + "=" + peer.getValue())
+                .collect(Collectors.joining(" "));
+        all.values().forEach(process -> process.call("peers", peers));
+        serving.putAll(all);
+    }
+
+    HostProcess get(String id) {
+        return Objects.requireNonNull(serving.get(id), id);
+    }
+
+    /** Sends no more requests to a host, and returns its process. */
+    HostProcess remove(String id) {
+        return Objects.requireNonNull(serving.remove(id), id);
+    }
+
+    List<String> ids() {
+        return List.copyOf(serving.keySet());
+    }
+
+    HostProcess any() {
+        List<HostProcess> all = List.copyOf(serving.values());
+        return all.get(ThreadLocalRandom.current().nextInt(all.size()));
+    }
+
+    /** Repeats an idempotent call until it succeeds. Throws its last failure after {@link #TIMEOUT}. */
+    static <T> T retry(Supplier<T> call) {
+        long startNs = System.nanoTime();
+        while (true) {
+            try {
+                return call.get();
+            } catch (CompletionException e) {
+                if (System.nanoTime() - startNs > TIMEOUT.toNanos()
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                LockSupport.parkNanos(RETRY_PAUSE_NS);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        started.forEach(HostProcess::kill);
+    }
+}
