@@ -42,7 +42,8 @@ public final class Damage {
     }
 
     /** Where a block is. */
-    private record Place(Map.Entry<byte[], byte[]> chunk, ReplicaKey replica, long first, int offset, int length) {}
+    private record Place(
+            Map.Entry<byte[], byte[]> chunk, ReplicaKey replica, long first, long term, int offset, int length) {}
 
     private final Random random;
     private final NavigableMap<byte[], byte[]> earlier;
@@ -105,6 +106,8 @@ public final class Damage {
         }
         Place one = places.get(random.nextInt(places.size()));
         places.removeIf(place -> !place.replica.equals(one.replica) || place.length != one.length || place.equals(one));
+        // In Raft, the same index and term mean the same entry. RandomBatches breaks that rule after a log reset.
+        places.removeIf(place -> place.first == one.first && place.term == one.term);
         if (places.isEmpty()) {
             return;
         }
@@ -138,7 +141,7 @@ public final class Damage {
                 while (reader.next(record)) {
                     if (record.hasBlock() && record.offset + record.length <= value.capacity()) {
                         ReplicaKey replica = new ReplicaKey(record.groupId, record.replicaId);
-                        places.add(new Place(entry, replica, record.first, record.offset, record.length));
+                        places.add(new Place(entry, replica, record.first, record.term, record.offset, record.length));
                     }
                 }
             }
