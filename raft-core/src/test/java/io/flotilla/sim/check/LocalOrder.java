@@ -24,6 +24,10 @@ final class LocalOrder implements Checker.OnLook {
             return; // stopped, and its last write was under way
         }
         if (info.replicaId() == replica.id) {
+            if (replica.witness && info.status().equals("starting")) {
+                // An install restarts a replica. A full one reports that through its new state machine.
+                world.facts().onStart(group.id, replica.id);
+            }
             judge(world, replica, info, host.isExcused());
         }
     }
