@@ -9,6 +9,7 @@ import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.StateMachine;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.CounterMachine;
@@ -80,6 +81,15 @@ class CallIsolationTest {
                         e -> assertThat(e.outcome()).isEqualTo(Outcome.APPLIED));
         assertThat(sim.await(sim.propose(2, 1, String.valueOf(limit))).data()).hasSize(limit);
         assertThat(sim.await(sim.propose(1, 1, "2000000")).data()).hasSize(2_000_000);
+    }
+
+    @Test
+    void factoryThatReturnsNullFailsTheStart() {
+        StateMachineFactory broken = StateMachineFactory.inMemory((group, replica) -> (new StateMachine[1])[0]);
+
+        assertThatThrownBy(() -> new SimGroups(1, 1, false).startHost(1, broken))
+                .isInstanceOf(FlotillaException.Unavailable.class)
+                .hasMessageContaining("returned null");
     }
 
     private static final class SizedResults implements NoSnapshots.InMemory {

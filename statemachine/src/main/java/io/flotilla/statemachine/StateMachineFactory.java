@@ -4,6 +4,7 @@ import io.flotilla.statemachine.managed.ManagedConcurrent;
 import io.flotilla.statemachine.managed.ManagedInMemory;
 import io.flotilla.statemachine.managed.ManagedOnDisk;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
+import java.util.Objects;
 
 /**
  * Creates the state machines of replicas. Obtain one from {@link #inMemory}, {@link #concurrent} or {@link #onDisk}.
@@ -26,19 +27,22 @@ public final class StateMachineFactory {
     /** Returns a factory for {@link StateMachine} instances. */
     public static StateMachineFactory inMemory(Maker<? extends StateMachine> maker) {
         return new StateMachineFactory(
-                StateMachineKind.IN_MEMORY, (group, replica) -> new ManagedInMemory(maker.make(group, replica)));
+                StateMachineKind.IN_MEMORY,
+                (group, replica) -> new ManagedInMemory(requireMachine(maker.make(group, replica))));
     }
 
     /** Returns a factory for {@link ConcurrentStateMachine} instances. */
     public static StateMachineFactory concurrent(Maker<? extends ConcurrentStateMachine<?>> maker) {
         return new StateMachineFactory(
-                StateMachineKind.CONCURRENT, (group, replica) -> new ManagedConcurrent<>(maker.make(group, replica)));
+                StateMachineKind.CONCURRENT,
+                (group, replica) -> new ManagedConcurrent<>(requireMachine(maker.make(group, replica))));
     }
 
     /** Returns a factory for {@link OnDiskStateMachine} instances. */
     public static StateMachineFactory onDisk(Maker<? extends OnDiskStateMachine<?>> maker) {
         return new StateMachineFactory(
-                StateMachineKind.ON_DISK, (group, replica) -> new ManagedOnDisk<>(maker.make(group, replica)));
+                StateMachineKind.ON_DISK,
+                (group, replica) -> new ManagedOnDisk<>(requireMachine(maker.make(group, replica))));
     }
 
     /** The kind of every state machine this factory makes. */
@@ -49,5 +53,9 @@ public final class StateMachineFactory {
     /** Creates a replica's state machine, wrapped for use by the engine. The caller must close it. */
     public ManagedStateMachine make(long groupId, long replicaId) throws Exception {
         return maker.make(groupId, replicaId);
+    }
+
+    private static <T> T requireMachine(T machine) {
+        return Objects.requireNonNull(machine, "the factory returned null instead of a state machine");
     }
 }
