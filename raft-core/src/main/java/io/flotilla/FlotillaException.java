@@ -50,7 +50,8 @@ public abstract sealed class FlotillaException extends RuntimeException {
         public UnknownGroup(long groupId) {
             super(
                     Outcome.NOT_APPLIED,
-                    "group " + groupId + " has no replica on this host; start one first",
+                    "group " + groupId
+                            + " has no replica on this host; start one first, or check that a host with one is connected",
                     null,
                     true);
         }

@@ -13,8 +13,7 @@ import io.flotilla.spi.LogDbFactory;
 import java.nio.file.Path;
 
 /**
- * The standard log store, backed by LMDB. The JVM needs {@code --add-opens} for {@code java.nio}, {@code sun.nio.ch}
- * and {@code jdk.internal.misc} of {@code java.base}.
+ * The standard log store, backed by LMDB. The JVM needs {@code --add-opens} for {@code java.base/jdk.internal.misc}.
  *
  * <p>A store needs its own directory, and creates files that only their owner can read. Interrupting a caller does not
  * affect an open store.
