@@ -51,7 +51,7 @@ public interface Groups {
 
     /**
      * Destroys a group permanently. Completes when the decision is committed; each replica then deletes its data. A
-     * member that is down or stopped does so when it is next started and reaches another former member. The group id
+     * member that is down, stopped or quarantined does so once it is active and reaches another former member. The group id
      * cannot be used again. Idempotent.
      *
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release

@@ -227,7 +227,7 @@ public final class NodeHost implements AutoCloseable {
         return host.engine.drain(Request.timeoutNs(timeout));
     }
 
-    /** Ends a {@link #drain}, so that this host accepts leaderships again. Does not block. */
+    /** Ends a {@link #drain}, so that this host is given leaderships again once its peers have heard of it. */
     public void undrain() {
         host.engine.undrain();
     }
@@ -246,7 +246,7 @@ public final class NodeHost implements AutoCloseable {
      * <p>A learner never receives the entry that removes it. If it is called on a learner that {@code target} leaves
      * out, this method therefore fails with outcome {@link Outcome#UNKNOWN}.
      *
-     * @param target all desired members by host id, including at least one voter
+     * @param target all desired members by host id, including at least one voter and no more witnesses than voters
      * @return the resulting membership. Fails with {@link FlotillaException.DeadlineExceeded}, naming the hosts needed,
      *     if the timeout expires; the change then stays pending. Fails with {@link FlotillaException.Busy} if a later
      *     change replaces this one, and with {@link FlotillaException.InvalidRequest} if {@code target} is invalid

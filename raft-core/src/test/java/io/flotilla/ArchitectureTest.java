@@ -106,7 +106,15 @@ final class ArchitectureTest {
 
     /** The layers of the engine, from the top. Each may use only the ones after it. */
     private static final List<String> ENGINE_LAYERS = Stream.of(
-                    "", ".lifecycle", ".snapshot", ".routing", ".log", ".worker", ".identity", ".runtime")
+                    "",
+                    ".lifecycle",
+                    ".hibernation",
+                    ".snapshot",
+                    ".routing",
+                    ".log",
+                    ".worker",
+                    ".identity",
+                    ".runtime")
             .map(name -> BASE + ".engine" + name)
             .toList();
 

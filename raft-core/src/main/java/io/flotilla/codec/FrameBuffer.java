@@ -22,7 +22,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  */
 final class FrameBuffer {
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
-    private static final int INITIAL_BYTES = 16 * 1024;
+    private static final int INITIAL_BYTES = 256;
     private static final int GROWTH = 4;
     private static final int INITIAL_FOREIGN = 16;
 

@@ -50,6 +50,9 @@ public record Handshake(
     /** Feature: serves a {@link GroupCall}. Bits 256 and up are those of {@link io.flotilla.model.GroupFeatures}. */
     public static final long CALLS = 32;
 
+    /** Feature: lets idle groups hibernate. Not set by a host that has hibernation turned off. */
+    public static final long HIBERNATION = 64;
+
     /** The one protocol version there is. */
     public static final int PROTOCOL_VERSION = 1;
 

@@ -19,7 +19,8 @@ import org.agrona.DirectBuffer;
  * StoreAt} {@code i64 × 4 store point}, kind 4 {@link OtherGroup} {@code i64 groupId, i64 groupUid, u8 hasCommands, u8 isAnswer}, {@link MembershipCodec membership}, kind 5 {@link Orphan} {@code i64 groupId, i64 groupUid, i64 replicaId}, kind 6
  * {@link GroupWanted} {@code i64 groupId}, kind 7 {@link GroupAt} {@code i64 groupId, i64 groupUid, string leaderHost},
  * kind 10 {@link HostMessage.Destroyed} {@code i64 groupId, i64 groupUid}, kind 11 {@link HostMessage.Draining} {@code u8 draining},
- * kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders}. Written by {@link FrameWriter}.
+ * kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders},
+ * kind 13 {@link HostMessage.Pulse} {@code u8 worker, i64 epoch, u8 notice, i64 groupId}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -33,6 +34,8 @@ public final class HostCodec {
     private static final int DESTROYED = 10;
     private static final int DRAINING = 11;
     private static final int LEADER_COUNT = 12;
+    private static final int PULSE = 13;
+    private static final int PULSE_LENGTH = 2 * Byte.BYTES + 2 * Long.BYTES;
     private static final int ORPHAN_LENGTH = 3 * Long.BYTES;
     private static final int OTHER_GROUP_HEAD = 2 * Long.BYTES + 2;
     private static final int STORE_POINT_LENGTH = 4 * Long.BYTES;
@@ -79,6 +82,12 @@ public final class HostCodec {
                 case LEADER_COUNT ->
                     sink.accept(new HostMessage.LeaderCount(
                             readAll(body, Integer.BYTES).readInt()));
+                case PULSE ->
+                    sink.accept(new HostMessage.Pulse(
+                            readAll(body, PULSE_LENGTH).readByte(),
+                            body.readLong(),
+                            body.readBoolean(),
+                            body.readLong()));
                 default -> skipped++;
             }
         }
@@ -133,6 +142,9 @@ public final class HostCodec {
         if (message instanceof HostMessage.LeaderCount) {
             return RecordWalker.HEADER_LENGTH + Integer.BYTES;
         }
+        if (message instanceof HostMessage.Pulse) {
+            return RecordWalker.HEADER_LENGTH + PULSE_LENGTH;
+        }
         int body = message instanceof StoreAt ? STORE_POINT_LENGTH : Long.BYTES;
         return RecordWalker.HEADER_LENGTH + (message instanceof Orphan ? ORPHAN_LENGTH : body);
     }
@@ -180,6 +192,12 @@ public final class HostCodec {
         } else if (message instanceof HostMessage.LeaderCount count) {
             kind = LEADER_COUNT;
             frame.appendInt(count.leaders());
+        } else if (message instanceof HostMessage.Pulse pulse) {
+            kind = PULSE;
+            frame.appendByte(pulse.worker());
+            frame.appendLong(pulse.epoch());
+            frame.appendByte(pulse.notice() ? 1 : 0);
+            frame.appendLong(pulse.groupId());
         } else {
             throw new AssertionError("no encoding for message type " + message.getClass());
         }

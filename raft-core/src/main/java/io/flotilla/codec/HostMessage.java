@@ -47,4 +47,12 @@ public sealed interface HostMessage {
 
     /** The sender runs the leader balancer and leads this many groups. */
     record LeaderCount(int leaders) implements HostMessage {}
+
+    /**
+     * A step worker of the sender is alive, and so are its replicas except for those that it has named in notices.
+     *
+     * @param epoch starts at a random value in each process, and rises by one with each notice to the receiver
+     * @param notice whether {@code groupId} names a group whose replica on the receiver must wake
+     */
+    record Pulse(int worker, long epoch, boolean notice, long groupId) implements HostMessage {}
 }

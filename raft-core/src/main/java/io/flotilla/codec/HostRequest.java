@@ -113,4 +113,25 @@ public sealed interface HostRequest {
             return expectedIndex != MembershipEdit.ANY_INDEX;
         }
     }
+
+    /**
+     * A step in the hibernation of a group. There is no response. {@code requestId} identifies the leader's offer.
+     *
+     * @param index the last index of the sender's log
+     * @param epoch of the {@link HostMessage.Pulse pulses} of the sender's step worker
+     */
+    record Sleep(long requestId, long groupId, long groupUid, Step step, long term, long index, long epoch)
+            implements HostRequest {
+        /** The leader offers to sleep, a member accepts, or a member asks the leader to wake. */
+        public enum Step {
+            OFFER,
+            ACCEPT,
+            WAKE
+        }
+
+        @Override
+        public int timeoutMs() {
+            return 0;
+        }
+    }
 }

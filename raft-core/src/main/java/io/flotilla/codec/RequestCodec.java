@@ -40,6 +40,7 @@ import org.agrona.DirectBuffer;
  *   8 Propose      u8 kind (3 session entry, 127 group call), payload to the end of the record
  *   9 WitnessInvite i64 from, i64 to, i64 store
  *  10 WitnessSnapshot i64 index, i64 term, i64 checksum, file to the end of the record
+ *  11 Sleep        u8 step (0 offer, 1 accept, 2 wake), i64 term, i64 index, i64 epoch
  * RESPONSE  every record: i64 requestId; then
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text
@@ -61,6 +62,9 @@ public final class RequestCodec {
     private static final int PROPOSE_KIND = 8;
     private static final int WITNESS_INVITE = 9;
     private static final int WITNESS_SNAPSHOT = 10;
+    private static final int SLEEP = 11;
+    private static final List<HostRequest.Sleep.Step> STEPS =
+            List.of(HostRequest.Sleep.Step.OFFER, HostRequest.Sleep.Step.ACCEPT, HostRequest.Sleep.Step.WAKE);
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
     private static final int PROPOSE_OK = 1;
     private static final int FAILED = 2;
@@ -89,7 +93,7 @@ public final class RequestCodec {
         records.wrapFrame(buffer, offset, length);
         int skipped = 0;
         while (records.next()) {
-            if (records.kind() < PROPOSE || records.kind() > WITNESS_SNAPSHOT) {
+            if (records.kind() < PROPOSE || records.kind() > SLEEP) {
                 skipped++;
                 continue;
             }
@@ -127,6 +131,9 @@ public final class RequestCodec {
         }
         if (kind == PROPOSE) {
             return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()));
+        }
+        if (kind == SLEEP) {
+            return readSleep(requestId, groupId, groupUid, body);
         }
         if (kind == PROPOSE_KIND) {
             byte payloadKind = (byte) body.readByte();
@@ -179,6 +186,18 @@ public final class RequestCodec {
         }
         body.requireEnd();
         return new HostRequest.WitnessInvite(requestId, groupId, groupUid, 0, first, second, third);
+    }
+
+    private static HostRequest readSleep(long requestId, long groupId, long groupUid, PayloadReader body)
+            throws BadFrameException {
+        int step = body.readByte();
+        if (step >= STEPS.size()) {
+            throw new BadFrameException("a hibernation step must be 0 to 2, found " + step);
+        }
+        HostRequest sleep = new HostRequest.Sleep(
+                requestId, groupId, groupUid, STEPS.get(step), body.readLong(), body.readLong(), body.readLong());
+        body.requireEnd();
+        return sleep;
     }
 
     private static SnapshotHeld readHeld(long requestId, long groupId, long groupUid, int timeoutMs, PayloadReader body)
@@ -277,6 +296,8 @@ public final class RequestCodec {
             return REQUEST_LENGTH + (propose.kind() == EntryKind.COMMAND ? 0 : Byte.BYTES) + propose.payload().length;
         } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
             return REQUEST_LENGTH + 3 * Long.BYTES + snapshot.file().length;
+        } else if (request instanceof HostRequest.Sleep) {
+            return REQUEST_LENGTH + Byte.BYTES + 3 * Long.BYTES;
         }
         return REQUEST_LENGTH + (request instanceof HostRequest.WitnessInvite ? 3 : 1) * Long.BYTES;
     }
@@ -329,6 +350,11 @@ public final class RequestCodec {
             frame.appendLong(invite.from());
             frame.appendLong(invite.to());
             frame.appendLong(invite.store());
+        } else if (request instanceof HostRequest.Sleep sleep) {
+            frame.appendByte(STEPS.indexOf(sleep.step()));
+            frame.appendLong(sleep.term());
+            frame.appendLong(sleep.index());
+            frame.appendLong(sleep.epoch());
         } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
             frame.appendLong(snapshot.index());
             frame.appendLong(snapshot.term());
@@ -375,6 +401,8 @@ public final class RequestCodec {
             return WITNESS_INVITE;
         } else if (request instanceof HostRequest.WitnessSnapshot) {
             return WITNESS_SNAPSHOT;
+        } else if (request instanceof HostRequest.Sleep) {
+            return SLEEP;
         } else if (request instanceof Transfer) {
             return TRANSFER;
         }

@@ -22,6 +22,7 @@ import io.flotilla.FlotillaException;
  *     is replaced, up to {@link Limits#MAX_REPLACED_THREADS}
  * @param maxBytesInMemory the limit on bytes of unapplied proposals across all groups, at least 2 MiB; further
  *     proposals fail with {@link FlotillaException.Busy}
+ * @param hibernation whether idle groups stop their heartbeats; a group does so only if all its hosts allow it
  */
 public record EngineConfig(
         int stepWorkers,
@@ -34,8 +35,9 @@ public record EngineConfig(
         int maxInflightMessages,
         int cachedBytesPerGroup,
         int stuckAfterMs,
-        long maxBytesInMemory) {
-    /** Defaults suitable for a small server. */
+        long maxBytesInMemory,
+        boolean hibernation) {
+    /** Fixed settings for a small server, with one step worker. See {@link #forThisMachine}. */
     public static final EngineConfig DEFAULT =
             new EngineConfig(1, 2, 2, true, false, 100, 8 << 20, 256, 1 << 20, 10_000, 256L << 20);
 
@@ -53,6 +55,67 @@ public record EngineConfig(
                 "maxInflightBytes must be at least " + Limits.MAX_FRAME_BYTES + ", not " + maxInflightBytes);
         require(maxInflightMessages >= 1, "maxInflightMessages must be at least 1, not " + maxInflightMessages);
         require(cachedBytesPerGroup >= 0, "cachedBytesPerGroup must not be negative: " + cachedBytesPerGroup);
+    }
+
+    /** Creates settings with hibernation on. */
+    public EngineConfig(
+            int stepWorkers,
+            int applyWorkers,
+            int readWorkers,
+            boolean hostOnEventLoop,
+            boolean applyWithStep,
+            int heartbeatIntervalMs,
+            int maxInflightBytes,
+            int maxInflightMessages,
+            int cachedBytesPerGroup,
+            int stuckAfterMs,
+            long maxBytesInMemory) {
+        this(
+                stepWorkers,
+                applyWorkers,
+                readWorkers,
+                hostOnEventLoop,
+                applyWithStep,
+                heartbeatIntervalMs,
+                maxInflightBytes,
+                maxInflightMessages,
+                cachedBytesPerGroup,
+                stuckAfterMs,
+                maxBytesInMemory,
+                true);
+    }
+
+    /** Returns {@link #forProcessors} for the processors of this JVM. A host uses it unless it is given other settings. */
+    public static EngineConfig forThisMachine() {
+        return forProcessors(Runtime.getRuntime().availableProcessors());
+    }
+
+    /**
+     * Returns {@link #DEFAULT} with one step worker for every four processors (1 to 16), and one apply and one read worker
+     * for every two (2 to 32 each).
+     */
+    public static EngineConfig forProcessors(int processors) {
+        require(processors >= 1, "processors must be at least 1, not " + processors);
+        int pool = Math.max(2, Math.min(32, processors / 2));
+        return DEFAULT.withWorkers(Math.max(1, Math.min(16, processors / 4)), pool)
+                .withReadWorkers(pool);
+    }
+
+    /** Returns a copy with hibernation on or off. */
+    public EngineConfig withHibernation(boolean value) {
+        return new EngineConfig(
+                stepWorkers,
+                applyWorkers,
+                readWorkers,
+                hostOnEventLoop,
+                applyWithStep,
+                heartbeatIntervalMs,
+                maxInflightBytes,
+                maxInflightMessages,
+                cachedBytesPerGroup,
+                stuckAfterMs,
+                maxBytesInMemory,
+                value);
     }
 
     /** Returns a copy with the given {@code applyWithStep}. */
@@ -92,7 +155,8 @@ public record EngineConfig(
                 maxInflightMessages,
                 cachedBytesPerGroup,
                 stuckMs,
-                maxBytesInMemory);
+                maxBytesInMemory,
+                hibernation);
     }
 
     /** Returns a copy with the given {@code maxBytesInMemory}. */
@@ -108,7 +172,8 @@ public record EngineConfig(
                 maxInflightMessages,
                 cachedBytesPerGroup,
                 stuckAfterMs,
-                bytes);
+                bytes,
+                hibernation);
     }
 
     private static void require(boolean holds, String message) {

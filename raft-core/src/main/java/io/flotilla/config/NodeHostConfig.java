@@ -207,7 +207,7 @@ public final class NodeHostConfig {
         private String listenAddress = "127.0.0.1:0";
         private @Nullable String advertisedAddress;
         private SortedMap<String, String> addresses = Collections.emptySortedMap();
-        private EngineConfig engine = EngineConfig.DEFAULT;
+        private EngineConfig engine = EngineConfig.forThisMachine();
         private @Nullable Clock clock;
         private @Nullable RandomSource random;
         private @Nullable AgentRunner agentRunner;

@@ -25,7 +25,6 @@ import io.flotilla.engine.runtime.Uninterruptible;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
-import io.flotilla.engine.worker.Counters;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.WorkerEvent;
@@ -53,10 +52,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
@@ -73,6 +74,7 @@ public final class Engine {
 
     private static final long STOP_TIMEOUT_MS = 5_000;
     private static final long DRAIN_TIMEOUT_MS = 2_000;
+    private static final int CLOSING_TASKS = 256;
 
     private final LogDb store;
     private final Transport transport;
@@ -104,6 +106,7 @@ public final class Engine {
     private final DestroyedGroups destroyed;
     private final Measurements metrics;
     private final boolean hasResolver;
+    private final boolean hibernates;
 
     /** This store has joined groups, or is about to. */
     private volatile boolean joins;
@@ -129,6 +132,7 @@ public final class Engine {
         this.store = store;
         this.transport = transport;
         this.clock = clock;
+        this.hibernates = config.engine().hibernation();
         this.metrics = new Measurements(config.metrics(), clock);
         this.destroyed = new DestroyedGroups(store.records());
         this.hasResolver = config.resolver() != null;
@@ -266,6 +270,10 @@ public final class Engine {
 
     public Clock clock() {
         return clock;
+    }
+
+    boolean hibernates() {
+        return hibernates;
     }
 
     public Measurements metrics() {
@@ -407,13 +415,7 @@ public final class Engine {
     public SortedMap<String, Long> counters() {
         SortedMap<String, Long> all = new TreeMap<>();
         for (StepWorker worker : workers) {
-            Counters counters = worker.counters();
-            all.merge("read_rounds", counters.readRounds(), Long::sum);
-            all.merge("campaigns", counters.campaigns(), Long::sum);
-            all.merge("leader_changes", counters.leaderChanges(), Long::sum);
-            all.merge("inputs_ignored", counters.ignored(), Long::sum);
-            all.merge("write_batches", counters.writeBatches(), Long::sum);
-            all.merge("snapshots", counters.snapshots(), Long::sum);
+            worker.counters().addTo(all);
         }
         all.put("frames_dropped_inbound", link.framesDropped());
         return all;
@@ -559,11 +561,15 @@ public final class Engine {
         ended &= transfers.stop(STOP_TIMEOUT_MS, cause);
         ended &= readPool.stop(STOP_TIMEOUT_MS, cause);
         List<CompletableFuture<@Nullable Void>> all = new ArrayList<>();
-        for (Runnable work : lastWork) {
+        // A few tasks share the work, because the pool's queue is smaller than the number of replicas can be.
+        Queue<Runnable> remaining = new ConcurrentLinkedQueue<>(lastWork);
+        for (int i = 0; i < Math.min(lastWork.size(), CLOSING_TASKS); i++) {
             CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
             all.add(done);
             boolean taken = applyPool.offer(() -> {
-                work.run();
+                for (Runnable work = remaining.poll(); work != null; work = remaining.poll()) {
+                    work.run();
+                }
                 done.complete(null);
             });
             if (!taken) {

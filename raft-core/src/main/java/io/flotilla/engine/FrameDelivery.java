@@ -1,6 +1,7 @@
 package io.flotilla.engine;
 
 import io.flotilla.codec.HostRequest;
+import io.flotilla.engine.hibernation.Hibernation;
 import io.flotilla.engine.lifecycle.BootstrapConflicts;
 import io.flotilla.engine.lifecycle.Lifecycle;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
@@ -18,7 +19,8 @@ record FrameDelivery(
         Lifecycle lifecycle,
         SnapshotFetcher downloads,
         ReplicaDeletion deletion,
-        BootstrapConflicts others) {
+        BootstrapConflicts others,
+        Hibernation hibernation) {
     void deliver(InboundBatch batch) {
         for (int i = 0; i < batch.messages.size(); i++) {
             deliver(batch.messages.get(i), batch);
@@ -34,6 +36,8 @@ record FrameDelivery(
     private void deliver(HostRequest request, InboundBatch batch) {
         if (request instanceof HostRequest.WitnessInvite invite) {
             lifecycle.onInvitation(batch.invitation(invite), invite.store());
+        } else if (request instanceof HostRequest.Sleep sleep) {
+            hibernation.onSleep(sleep, batch.fromHost);
         } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
             downloads.onWitnessSnapshot(snapshot, batch.fromHost);
         } else {
@@ -55,6 +59,9 @@ record FrameDelivery(
             return;
         }
         if (replica.isFrom(message, batch.fromHost, batch.fromStore, batch.isFirstStore)) {
+            if (!hibernation.onMessage(replica, message)) {
+                return;
+            }
             groups.guarded(replica, (r, now) -> r.onMessage(message, now));
         } else if (replica.isForFormer(message, batch.fromHost)) {
             groups.guarded(replica, (r, now) -> r.onMessageForFormer(message, now));

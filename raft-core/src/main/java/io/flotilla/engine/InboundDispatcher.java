@@ -65,6 +65,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.GUIDES
                         | Handshake.EXPECTED_MEMBERSHIP
                         | Handshake.CALLS
+                        | (engine.hibernates() ? Handshake.HIBERNATION : 0)
                         | GroupFeatures.known()
                         | (engine.joins() ? Handshake.JOINS : 0),
                 hostId,
@@ -263,6 +264,8 @@ final class InboundDispatcher implements TransportListener {
             engine.pins()
                     .loads()
                     .onLeaderCount(from, count.leaders(), engine.clock().nanoTime());
+        } else if (message instanceof HostMessage.Pulse pulse) {
+            engine.reportAll(new WorkerEvent.Pulsed(pulse, from));
         } else if (message instanceof HostMessage.GroupAt at) {
             engine.worker(engine.workerOf(at.groupId())).report(new WorkerEvent.Located(at, from));
         }

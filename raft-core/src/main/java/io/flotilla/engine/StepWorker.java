@@ -2,7 +2,7 @@ package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.codec.HostMessage;
+import io.flotilla.engine.hibernation.Hibernation;
 import io.flotilla.engine.lifecycle.BootstrapConflicts;
 import io.flotilla.engine.lifecycle.DeferredRequests;
 import io.flotilla.engine.lifecycle.Drainer;
@@ -34,6 +34,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
 import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
+import io.flotilla.replica.SleepState;
 import io.flotilla.request.DelayRequest;
 import io.flotilla.request.DistantProposal;
 import io.flotilla.request.EngineThreads;
@@ -75,6 +76,7 @@ import org.jspecify.annotations.Nullable;
 public final class StepWorker implements EngineAgent, Timers.Tasks {
     private static final int FRAMES_PER_TURN = 256;
     private static final int REQUESTS_PER_TURN = 32_768;
+    private static final int ORDERS_PER_TURN = 1024;
 
     private final int number;
     private final EngineContext context;
@@ -93,13 +95,14 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     private final SnapshotFetcher downloads;
     private final DeferredRequests early;
     private final RemoteGroupRouter elsewhere;
-    private final BootstrapConflicts others;
     private final RemovalProbe orphans;
     private final RecordWrites records;
     private final Compaction compaction;
     private final ReplicaDeletion deletion;
     private final Drainer drainer;
     private final FrameDelivery frames;
+    private final PeerEvents peerEvents;
+    private final Hibernation hibernation;
 
     /** A worker with no replicas; {@code number} is its place among the host's. */
     StepWorker(int number, EngineContext context) {
@@ -157,9 +160,19 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 userCode,
                 this::place);
         this.early = new DeferredRequests(lifecycle, groups, userCode, timers, elsewhere::adopt);
-        this.others = new BootstrapConflicts(groups, lifecycle, timers, outbound);
+        BootstrapConflicts others = new BootstrapConflicts(groups, lifecycle, timers, outbound);
         this.orphans = new RemovalProbe(context.transport(), groups, outbound, timers.nowNs());
-        this.frames = new FrameDelivery(groups, forwarding, lifecycle, downloads, deletion, others);
+        this.hibernation = new Hibernation(
+                context.config().hibernation(),
+                number,
+                context.random().nextLong(),
+                groups,
+                timers,
+                outbound,
+                context.pins());
+        groups.setPolicy(hibernation);
+        this.frames = new FrameDelivery(groups, forwarding, lifecycle, downloads, deletion, others, hibernation);
+        this.peerEvents = new PeerEvents(number, context.pins(), outbound, elsewhere, orphans, frames);
         this.records = new RecordWrites(writes, services);
         this.compaction = new Compaction(groups, timers, context.pins());
     }
@@ -218,7 +231,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         outbound.beginTurn();
         int work = drainReports() + drainNetwork();
         groups.act();
-        work += drainOrders() + drainRequests();
+        work += drainOrders(ORDERS_PER_TURN) + drainRequests();
         work += timers.run(this, groups);
         groups.act();
         work += flush();
@@ -248,11 +261,13 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         return count;
     }
 
-    private int drainOrders() {
+    private int drainOrders(int limit) {
         int count = 0;
         for (Control order = inbox.takeOrder(); order != null; order = inbox.takeOrder()) {
             onOrder(order);
-            count++;
+            if (++count == limit) {
+                break;
+            }
         }
         return count;
     }
@@ -265,7 +280,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 break;
             }
             if (groups.find(request.groupId()) == null) {
-                drainOrders(); // the caller may have started the replica since this iteration took its commands
+                drainOrders(Integer.MAX_VALUE); // the command that starts the replica may still be queued
             }
             request.start(timers.nowNs());
             if (!early.queue(request)) {
@@ -298,8 +313,10 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                         || !early.isEmpty()
                         || !elsewhere.isEmpty()
                         || uploads.anyWaiting()
-                        || drainer.hasWaiters(),
-                counters.load().isLoaded());
+                        || drainer.hasWaiters()
+                        || hibernation.hasBacklog(),
+                counters.load().isLoaded(),
+                hibernation.needsBeats());
     }
 
     @Override
@@ -324,14 +341,17 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             early.add(request, replica);
             return;
         }
+        if (request instanceof ReadyRequest ready) {
+            awaitReady(replica, ready);
+            return;
+        }
+        hibernation.onRequest(replica);
         if (request instanceof Proposal proposal) {
             replica.propose(proposal);
         } else if (request instanceof ReadRequest read) {
             replica.read(read);
         } else if (request instanceof TransferRequest transfer) {
             groups.guarded(replica, (r, now) -> r.transfer(transfer, now));
-        } else if (request instanceof ReadyRequest ready) {
-            replica.awaitReady(ready);
         } else if (request instanceof ReconfigureRequest
                 || request instanceof MembershipRequest
                 || request instanceof FeatureRequest) {
@@ -341,6 +361,19 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         }
         groups.onPending(replica);
         groups.touch(replica);
+    }
+
+    /** Wakes nobody, so that waiting for all groups after a start does not defeat the pacing of their elections. */
+    private void awaitReady(Replica replica, ReadyRequest ready) {
+        if (replica.sleep().phase == SleepState.Phase.ASLEEP) {
+            userCode.run(() -> ready.answer(null));
+            return;
+        }
+        replica.awaitReady(ready);
+        groups.onPending(replica);
+        if (replica.sleep().isAwake()) {
+            groups.touch(replica);
+        }
     }
 
     /** A request that is about to fail waits for a leader instead, if that is what it lacks. */
@@ -368,52 +401,18 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             saves.onRoom();
         } else if (report instanceof WorkerEvent.Range range) {
             groups.onRange(range);
-        } else {
-            onHostEvent(report);
-        }
-    }
-
-    private void onHostEvent(WorkerEvent report) {
-        if (report instanceof WorkerEvent.Destroyed event) {
-            Replica replica = groups.find(event.group().groupId(), event.group().groupUid());
-            if (replica != null) {
-                replica.destroy();
-            }
-            elsewhere.onDestroyed(event.group().groupId());
-        } else if (report instanceof WorkerEvent.Unreachable lost) {
-            groups.leaders().onUnreachable(lost.hostId());
-            forwarding.onLost(lost.hostId());
-            elsewhere.onUnreachable(lost.hostId());
-        } else if (report instanceof WorkerEvent.AnswersLost lost) {
-            forwarding.onLost(lost.hostId());
-        } else if (report instanceof WorkerEvent.Connected connected) {
-            groups.leaders().recordStores(context.pins());
-            Long pin = context.pins().durablePin(connected.hostId());
-            if (pin != null && number == 0) {
-                outbound.send(connected.hostId(), new HostMessage.Pinned(pin));
-            }
-        } else if (report instanceof WorkerEvent.Other other) {
-            others.onOther(other.group(), other.fromHost());
-        } else if (report instanceof WorkerEvent.Orphaned orphaned) {
-            deletion.answerIfDestroyed(orphaned.orphan().groupId(), orphaned.fromHost());
-            orphans.onOrphan(orphaned.orphan(), orphaned.fromHost());
-        } else if (report instanceof WorkerEvent.Wanted wanted) {
-            deletion.answerIfDestroyed(wanted.groupId(), wanted.fromHost());
-            elsewhere.onGroupWanted(wanted.groupId(), wanted.fromHost());
-        } else if (report instanceof WorkerEvent.Located located) {
-            elsewhere.onGroupAt(located.at(), located.fromHost());
         } else if (report instanceof WorkerEvent.Tell tell) {
             outbound.send(tell.hostId(), tell.message());
         } else if (report instanceof WorkerEvent.Answer answer) {
             outbound.send(answer.hostId(), answer.response());
-        } else if (report instanceof WorkerEvent.PinsChanged) {
-            lifecycle.onPinsChanged();
         } else if (report instanceof WorkerEvent.TakenOut out) {
             takeOutAll(out.reason());
         } else if (report instanceof WorkerEvent.Fenced fenced) {
             takeOutAll(fenced.reason());
             records.onFenced(fenced.reason());
             deletion.fail(new FlotillaException.Unavailable(Outcome.UNKNOWN, fenced.reason(), null));
+        } else {
+            peerEvents.deliver(report);
         }
     }
 
@@ -483,6 +482,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         elsewhere.checkDeadlines(timers.nowNs());
         uploads.sendDue();
         drainer.poll();
+        hibernation.admitQueued();
     }
 
     @Override
@@ -510,6 +510,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         lifecycle.tell(load);
         saves.tell(load);
         load.publish();
+        counters.setSuspended(groups.suspended());
     }
 
     @Override
@@ -520,6 +521,11 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     @Override
     public void compact() {
         compaction.run();
+    }
+
+    @Override
+    public void beat(boolean storeStalled) {
+        hibernation.beat(storeStalled);
     }
 
     // ---- the end ----------------------------------------------------------------------------------------------------

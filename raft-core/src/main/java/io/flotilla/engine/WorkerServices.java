@@ -118,7 +118,8 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public void onCommitted(Membership membership) {
+    public void onCommitted(Replica replica, Membership membership) {
+        groups.policy().onMembership(replica);
         context.addresses().onMembership(membership);
     }
 

@@ -71,6 +71,17 @@ public final class HostLog implements HostListener {
         }
     }
 
+    /** The status of a replica has changed. */
+    void onStatus(long group, ReplicaStatus status, long nowNs) {
+        if (!status.isReady() && !status.isRemoved() && !status.hasFailed()) {
+            pauses.computeIfAbsent(group, key -> new Pause(nowNs, false));
+        }
+    }
+
+    void onStopped(long group) {
+        led.remove(group);
+    }
+
     /** Writes what has gathered, if it is time. */
     void write(long nowNs, Map<Long, ReplicaStatus> groups) {
         if (nowNs - lastNs < EVERY_NS) {
@@ -95,11 +106,6 @@ public final class HostLog implements HostListener {
     private void writePauses(long nowNs, Map<Long, ReplicaStatus> groups) {
         SortedSet<Long> ready = new TreeSet<>();
         SortedSet<Long> waiting = new TreeSet<>();
-        groups.forEach((group, status) -> {
-            if (!status.isReady() && !status.isRemoved() && !status.hasFailed()) {
-                pauses.computeIfAbsent(group, key -> new Pause(nowNs, false));
-            }
-        });
         for (Iterator<Map.Entry<Long, Pause>> it = pauses.entrySet().iterator(); it.hasNext(); ) {
             Map.Entry<Long, Pause> entry = it.next();
             Long group = entry.getKey(); // once it is removed, the entry may be that of the next

@@ -93,30 +93,33 @@ public final class HostMonitor implements EngineAgent {
         return 0;
     }
 
-    @SuppressWarnings("ReferenceEquality") // another object is another state, and this looks at thousands
     private void look() {
-        for (long group : standings.keySet().stream()
-                .filter(each -> replicas.get(each) == null)
-                .toList()) {
-            standings.remove(group);
-            reported.remove(group);
-        }
-        engine.destroyed().takeUnreported().forEach(group -> tell(each -> each.onGroupDestroyed(group)));
         boolean full = engine.isStoreFull();
         if (full != isFull) {
             isFull = full;
             tell(full ? HostListener::onStoreFull : HostListener::onStoreHasSpace);
         }
         transport.connections().forEach(this::lookAt);
-        for (ReplicaHandle handle : replicas.all()) {
-            ReplicaStatus now = handle.status();
-            @Nullable ReplicaStatus before = standings.put(handle.config().groupId(), now);
-            if (now != before && !handle.isDestroyed()) {
-                compare(handle, before, now);
-            }
-            if (listener != null) {
-                compareLog(handle);
-            }
+        replicas.takeChanges().forEach(this::lookAtGroup);
+        engine.destroyed().takeUnreported().forEach(group -> tell(each -> each.onGroupDestroyed(group)));
+    }
+
+    private void lookAtGroup(long group) {
+        ReplicaHandle handle = replicas.get(group);
+        if (handle == null) {
+            reported.remove(group);
+            log.onStopped(group);
+            standings.remove(group);
+            return;
+        }
+        ReplicaStatus now = handle.status();
+        @Nullable ReplicaStatus before = standings.put(group, now);
+        log.onStatus(group, now, nextLookNs);
+        if (!handle.isDestroyed()) {
+            compare(handle, before, now);
+        }
+        if (listener != null) {
+            compareLog(handle);
         }
     }
 

@@ -195,6 +195,7 @@ public final class ReplicaLifecycle implements GroupEvents {
                 replicas.put(handle);
                 engine.worker(handle.worker()).order(prepared.command());
                 slot.joining = null;
+                slot.opened = DONE;
                 return;
             }
         }
@@ -485,8 +486,10 @@ public final class ReplicaLifecycle implements GroupEvents {
     /** Completes when no state machine is being opened. */
     public CompletableFuture<?> startsEnded() {
         synchronized (lock) {
-            return CompletableFuture.allOf(
-                    slots.values().stream().map(slot -> slot.opened).toArray(CompletableFuture<?>[]::new));
+            return CompletableFuture.allOf(slots.values().stream()
+                    .map(slot -> slot.opened)
+                    .filter(opened -> !opened.isDone())
+                    .toArray(CompletableFuture<?>[]::new));
         }
     }
 

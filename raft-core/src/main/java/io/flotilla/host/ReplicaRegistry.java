@@ -3,8 +3,11 @@ package io.flotilla.host;
 import io.flotilla.replica.ReplicaHandle;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
+import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +18,12 @@ public final class ReplicaRegistry {
     private final ConcurrentHashMap<Long, ReplicaHandle> byGroup = new ConcurrentHashMap<>();
     /** The same, in order; guarded by itself. */
     private final TreeMap<Long, ReplicaHandle> inOrder = new TreeMap<>();
+
+    private final Object changesLock = new Object();
+    /** The groups that changed since the monitor last asked; null until it first does. */
+    private @Nullable LongHashSet changes;
+
+    private final LongConsumer watcher = this::onChange;
 
     public @Nullable ReplicaHandle get(long groupId) {
         return byGroup.get(groupId);
@@ -33,6 +42,8 @@ public final class ReplicaRegistry {
             byGroup.put(groupId, handle);
             inOrder.put(groupId, handle);
         }
+        handle.watch(watcher);
+        onChange(groupId);
     }
 
     /** Takes a replica out; null if there is none. */
@@ -40,6 +51,7 @@ public final class ReplicaRegistry {
     ReplicaHandle remove(long groupId) {
         synchronized (inOrder) {
             byGroup.remove(groupId);
+            onChange(groupId);
             return inOrder.remove(groupId);
         }
     }
@@ -49,5 +61,25 @@ public final class ReplicaRegistry {
         synchronized (inOrder) {
             return new ArrayList<>(inOrder.values());
         }
+    }
+
+    private void onChange(long groupId) {
+        synchronized (changesLock) {
+            if (changes != null) {
+                changes.add(groupId);
+            }
+        }
+    }
+
+    /** Returns the groups whose replica was added, removed or changed since the last call, in order; at first, all. */
+    List<Long> takeChanges() {
+        LongHashSet taken;
+        synchronized (changesLock) {
+            taken = changes;
+            changes = new LongHashSet();
+        }
+        return taken == null
+                ? all().stream().map(handle -> handle.config().groupId()).toList()
+                : taken.stream().sorted().toList();
     }
 }

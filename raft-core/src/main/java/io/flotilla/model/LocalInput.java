@@ -66,6 +66,15 @@ public sealed interface LocalInput {
     /** Changes the group's features. Ignored unless this replica leads and no membership entry is uncommitted. */
     record SetFeatures(GroupFeatures features) implements LocalInput {}
 
+    /** Timers run again after {@code suspendedNs}. That time does not count as silence of the other members. */
+    record Resume(long suspendedNs) implements LocalInput {}
+
+    /** The leader is presumed dead. A follower forgets it, and so grants pre-votes again. */
+    record LeaderLost() implements LocalInput {}
+
+    /** The election timeout counts as expired. */
+    record ElectionDue() implements LocalInput {}
+
     /** Messages to this replica were dropped or its connection broke. */
     record Unreachable(long replicaId) implements LocalInput {}
 

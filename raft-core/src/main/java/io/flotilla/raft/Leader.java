@@ -94,10 +94,12 @@ final class Leader extends Role {
 
     /** True if every member has everything and knows it, and nothing is under way: only silence is left to break. */
     boolean isQuiet() {
-        return !changing
-                && raft().transferTarget() == 0
-                && reads.pendingSequence() == 0
-                && replication.isEveryoneUpToDate();
+        return hasNothingPending() && replication.isEveryoneUpToDate();
+    }
+
+    /** Whether no membership change, transfer or read is in progress. */
+    boolean hasNothingPending() {
+        return !changing && raft().transferTarget() == 0 && reads.pendingSequence() == 0;
     }
 
     @Override
@@ -160,6 +162,9 @@ final class Leader extends Role {
             append(change.stores(met.stores()));
         } else if (input instanceof LocalInput.SetFeatures set) {
             append(change.features(set.features()));
+        } else if (input instanceof LocalInput.Resume resume) {
+            quorumDeadlineNs = raft().nowNs() + raft().config().electionTimeoutNs();
+            replication.resume(resume.suspendedNs());
         } else {
             super.onInput(input);
         }

@@ -7,7 +7,6 @@ import io.flotilla.model.Message.VoteResponse;
 import io.flotilla.model.Update;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.List;
 
 /**
  * The only way out for messages, and where persist-before-promise is kept. A {@link Message.Immediate} leaves with this round. A {@link
@@ -22,7 +21,7 @@ final class Outbox {
     private final Update update;
     private final Durability durability;
     /** Promises of this round. */
-    private final List<Message.AfterPersist> round = new ArrayList<>();
+    private final ArrayList<Message.AfterPersist> round = new ArrayList<>();
     /** Promises that wait for a write with term and vote. */
     private final ArrayDeque<Held> heldForTerm = new ArrayDeque<>(2);
     /** Promises that wait for a write of any kind. */
@@ -56,6 +55,10 @@ final class Outbox {
     /** How many promises wait for a write. */
     int held() {
         return heldForTerm.size() + heldForWrite.size();
+    }
+
+    void shrink() {
+        round.trimToSize();
     }
 
     /** True if a promise was made that {@link #flush} has not seen. */

@@ -106,6 +106,12 @@ final class Progress {
         inSyncAtNs = nowNs;
     }
 
+    /** Discounts a time in which the member was not expected to answer. */
+    void skip(long ns) {
+        heardAtNs += ns;
+        inSyncAtNs += ns;
+    }
+
     boolean isInSyncSince(long sinceNs) {
         return inSyncAtNs - sinceNs >= 0;
     }

@@ -130,6 +130,16 @@ final class Raft {
             onTick();
         } else if (input instanceof LocalInput.Campaign) {
             election.campaign(false);
+        } else if (input instanceof LocalInput.Resume && role.kind() != RoleKind.LEADER) {
+            leaderHeardNs = now;
+            timer.restart(now);
+        } else if (input instanceof LocalInput.LeaderLost) {
+            if (leaderId != 0 && role.kind() != RoleKind.LEADER) {
+                becomeFollower(term, 0);
+            }
+        } else if (input instanceof LocalInput.ElectionDue) {
+            timer.restart(now - 2 * config.electionTimeoutNs());
+            onTick();
         } else if (input instanceof LocalInput.Compact compact) {
             log.compact(compact.index());
         } else if (input instanceof LocalInput.Transfer wanted && role.kind() != RoleKind.LEADER) {

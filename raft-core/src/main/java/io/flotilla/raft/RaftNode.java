@@ -177,6 +177,29 @@ public final class RaftNode {
         return raft.role() instanceof Leader leader && leader.canPropose();
     }
 
+    public Suspension suspension() {
+        return new Suspension(raft);
+    }
+
+    /** Frees buffers. Call only after the last update was carried out. */
+    public void shrink() {
+        clearTaken();
+        update.shrink();
+        raft.outbox().shrink();
+        // Entries that were kept for a member that is down can be read from the log store again.
+        raft.log()
+                .memory()
+                .trim(raft.log().applied(), Long.MAX_VALUE, 0, raft.log().applyTo(), Long.MAX_VALUE);
+    }
+
+    /** Whether this leader would change anything on learning that the member is unreachable. */
+    public boolean isStreamingTo(long member) {
+        Progress progress =
+                raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
+        return progress != null
+                && (progress.state() == Progress.State.REPLICATE || progress.state() == Progress.State.READING);
+    }
+
     /** Whether the group uses leases, so that {@link #observeClock} must precede each input. */
     public boolean usesLeases() {
         return raft.replicas().membership().features().leaseMs() > 0;

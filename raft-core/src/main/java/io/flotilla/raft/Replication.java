@@ -140,6 +140,16 @@ final class Replication {
         return heard;
     }
 
+    /** After hibernation, only new answers count for check-quorum. */
+    void resume(long suspendedNs) {
+        java.util.Arrays.fill(active, false);
+        for (Progress progress : progresses) {
+            if (progress != null) {
+                progress.skip(suspendedNs);
+            }
+        }
+    }
+
     /** The highest index that is durable on a quorum; this replica's own counts when it is durable. */
     long reachedByQuorum() {
         for (int i = 0; i < progresses.length; i++) {

@@ -10,6 +10,7 @@ import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Feeds the state machine of one replica: committed and durable entries, in order, one piece of work at a time; while one is under way the
@@ -28,11 +29,10 @@ final class ApplyFeed {
     private final Replica replica;
     private final RaftNode raft;
     private final ReplicaMachine machine;
-    /** Those whose callers the work completes. */
-    private final PendingProposals proposals;
 
     private final ReplicaServices services;
-    private final ApplyTask task;
+    /** Reused; null until it is needed, and while the replica sleeps. */
+    private @Nullable ApplyTask reused;
     /** Everything up to here is applied. */
     private long applied;
 
@@ -51,18 +51,11 @@ final class ApplyFeed {
     /** Lookups for the next piece of work. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
 
-    ApplyFeed(
-            Replica replica,
-            RaftNode raft,
-            ReplicaMachine machine,
-            PendingProposals proposals,
-            ReplicaServices services) {
+    ApplyFeed(Replica replica, RaftNode raft, ReplicaMachine machine, ReplicaServices services) {
         this.replica = replica;
         this.raft = raft;
         this.machine = machine;
-        this.proposals = proposals;
         this.services = services;
-        this.task = new ApplyTask(replica, machine, services.completions(), services.metrics());
         this.applied = machine.appliedIndex();
     }
 
@@ -77,6 +70,13 @@ final class ApplyFeed {
 
     boolean isBusy() {
         return busy;
+    }
+
+    /** Whether all entries up to {@code lastIndex} are applied and, for an on-disk state machine, synced. */
+    boolean isIdle(long lastIndex) {
+        return !busy
+                && applied == lastIndex
+                && (machine.kind() != StateMachineKind.ON_DISK || machine.commandIndex() <= synced);
     }
 
     /** While held, the machine stays as it is; lookups go on. Not while it is busy. */
@@ -106,6 +106,7 @@ final class ApplyFeed {
         if (busy || (applyTo <= applied && !syncs && lookups.isEmpty())) {
             return false;
         }
+        ApplyTask task = task();
         if (syncs) {
             syncWanted = false;
             task.syncOnly = true;
@@ -123,7 +124,22 @@ final class ApplyFeed {
         return true;
     }
 
+    private ApplyTask task() {
+        if (reused == null) {
+            reused = new ApplyTask(replica, machine, services.completions(), services.metrics());
+        }
+        return reused;
+    }
+
+    void shrink() {
+        if (!busy) {
+            reused = null;
+            machine.shrink();
+        }
+    }
+
     private boolean fill(long last) {
+        ApplyTask task = task();
         long low = applied + 1;
         long high = last + 1;
         if (!fromStore.isEmpty()) {
@@ -139,7 +155,7 @@ final class ApplyFeed {
         }
         task.low = low;
         task.high = high;
-        proposals.take(low, high, task.batches);
+        replica.requests().proposals().take(low, high, task.batches);
         for (int i = 0; i < task.batches.size(); i++) {
             services.metrics()
                     .since(
@@ -178,7 +194,8 @@ final class ApplyFeed {
 
     /** True if callers wait for the work under way, or for the next. */
     boolean hasCallers() {
-        return !lookups.isEmpty() || (busy && !(task.batches.isEmpty() && task.lookups.isEmpty()));
+        return !lookups.isEmpty()
+                || (busy && !(task().batches.isEmpty() && task().lookups.isEmpty()));
     }
 
     /** Adds the callers whose deadline has passed: user code may take as long as it likes, they need not wait for it. */
@@ -187,6 +204,7 @@ final class ApplyFeed {
             lookups.get(i).collectLate(nowNs, lateReads);
         }
         if (busy) {
+            ApplyTask task = task();
             for (int i = 0; i < task.batches.size(); i++) {
                 task.batches.get(i).collectLate(nowNs, lateProposals);
             }

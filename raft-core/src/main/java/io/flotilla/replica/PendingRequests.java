@@ -57,16 +57,10 @@ final class PendingRequests {
     private @Nullable TransferRequest transfer;
 
     /**
-     * @param proposals those that {@code feed} completes
      * @param firstReadId as for {@link PendingReads}
      */
     PendingRequests(
-            Replica replica,
-            ReplicaServices services,
-            ProposalBatcher batcher,
-            ApplyFeed feed,
-            PendingProposals proposals,
-            long firstReadId) {
+            Replica replica, ReplicaServices services, ProposalBatcher batcher, ApplyFeed feed, long firstReadId) {
         this.replica = replica;
         this.key = replica.key();
         this.handle = replica.handle();
@@ -74,7 +68,7 @@ final class PendingRequests {
         this.services = services;
         this.batcher = batcher;
         this.feed = feed;
-        this.proposals = proposals;
+        this.proposals = new PendingProposals();
         this.reads = new PendingReads(firstReadId);
         this.changes = new PendingChanges(replica, reads, services);
         this.serialLookups = handle.machine().kind() == StateMachineKind.IN_MEMORY && !services.appliesHere();
@@ -94,6 +88,15 @@ final class PendingRequests {
     /** Reads that count against what may wait here: for their turn, their index, or its application. */
     int waitingReads() {
         return reads.count() + indexedReads.count();
+    }
+
+    PendingProposals proposals() {
+        return proposals;
+    }
+
+    /** A readId above all that were used, from which a successor of this object continues. */
+    long lastReadId() {
+        return reads.nextId();
     }
 
     // ---- arrival ----------------------------------------------------------------------------------------------------
@@ -152,8 +155,7 @@ final class PendingRequests {
                     new FlotillaException.Busy("host " + replica.hostOf(request.target())
                             + " is draining and takes no leaderships; choose another voter"));
         } else if (request.isOptional()
-                && !raft.responsiveVoters(nowNs - handle.config().electionTimeoutMs() * 1_000_000L)
-                        .contains(request.target())) {
+                && !raft.responsiveVoters(nowNs - replica.electionTimeoutNs()).contains(request.target())) {
             services.fail(
                     request, new FlotillaException.Busy(key + " replica " + request.target() + " is not responsive"));
         } else if (transfer != null) {

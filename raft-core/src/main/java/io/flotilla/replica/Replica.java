@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Within a turn: {@code on…} and requests first, then {@link #act} once, which submits what callers want and carries out the update. Who waits for
  * what is in {@link PendingRequests}, what the state machine gets in {@link ApplyFeed}, what other threads see in {@link ReplicaHandle}.
  */
-public final class Replica {
+public final class Replica extends Scheduled {
     private final ReplicaKey key;
     private final long groupUid;
     private final ReplicaHandle handle;
@@ -37,10 +37,15 @@ public final class Replica {
     private final ReplicaServices services;
     private MemberHosts hosts;
     private final ApplyFeed feed;
-    private final PendingRequests requests;
+    private final ProposalBatcher batcher;
+    /** Created on demand and dropped in sleep, as is {@link #offers}. */
+    private @Nullable PendingRequests requests;
+
+    private long lastReadId;
     private final Snapshots snapshots;
-    private final SnapshotOffers offers;
+    private @Nullable SnapshotOffers offers;
     private final StatusPublisher status;
+    private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
     /** Its state machine is made anew meanwhile: it votes and takes entries, and does nothing else. */
@@ -51,18 +56,8 @@ public final class Replica {
     /** When the present turn ends, or the last one did. */
     private long turnNs;
 
-    private long timerId;
-    private long timerDeadlineNs = Long.MAX_VALUE;
     private boolean touched;
     private boolean retired;
-    /** On the worker's list of replicas where callers wait. */
-    private boolean listedAsPending;
-    /** On the worker's list of leaders whose commit index some member does not know. */
-    private boolean listedAsLagging;
-    /** On the worker's list of those that wait for a snapshot thread. */
-    private boolean listedAsSaver;
-    /** On the worker's list of leaders. */
-    private boolean listedAsLeader;
     /** The next heartbeat of a quiet leader is due then; means nothing while {@link #quiet} is false. */
     private long quietUntilNs;
     /** A leader that has nothing to say but that it is there. */
@@ -82,11 +77,10 @@ public final class Replica {
         this.raft = raft;
         this.services = services;
         this.hosts = MemberHosts.of(raft.membership());
-        PendingProposals proposals = new PendingProposals();
-        this.feed = new ApplyFeed(this, raft, handle.machine(), proposals, services);
-        this.requests = new PendingRequests(this, services, batcher, feed, proposals, firstReadId);
+        this.batcher = batcher;
+        this.lastReadId = firstReadId;
+        this.feed = new ApplyFeed(this, raft, handle.machine(), services);
         this.snapshots = new Snapshots(this, raft, feed, services);
-        this.offers = new SnapshotOffers(this, snapshots, services);
         this.status = new StatusPublisher(this, raft, handle, services);
         publish();
     }
@@ -137,7 +131,7 @@ public final class Replica {
     }
 
     /** The host of a replica of this group; empty if this one has never heard of it. */
-    String hostOf(long replicaId) {
+    public String hostOf(long replicaId) {
         return hosts.hostOf(replicaId);
     }
 
@@ -205,27 +199,27 @@ public final class Replica {
 
     /** A proposal waits for the end of the turn. */
     public void propose(Proposal proposal) {
-        requests.add(proposal);
+        requests().add(proposal);
     }
 
     /** A read waits for the end of the turn. */
     public void read(ReadRequest read) {
-        requests.add(read);
+        requests().add(read);
     }
 
     /** Someone wants to know when the replica can serve. */
     public void awaitReady(ReadyRequest request) {
-        requests.add(request);
+        requests().add(request);
     }
 
     /** Someone asks for another leader; one at a time. */
     public void transfer(TransferRequest request, long nowNs) {
-        requests.add(request, nowNs);
+        requests().add(request, nowNs);
     }
 
     /** Queues a read or a change of the membership. */
     public void membershipCall(Request request) {
-        requests.addMembershipCall(request);
+        requests().addMembershipCall(request);
     }
 
     /** Someone wants a snapshot. */
@@ -235,7 +229,7 @@ public final class Replica {
 
     /** Apply work came back. */
     public void onApplied(ApplyTask task, long nowNs) {
-        requests.onApplied(task, nowNs);
+        requests().onApplied(task, nowNs);
         Throwable cause = task.failure();
         if (cause != null) {
             feed.onFailed(task);
@@ -246,7 +240,7 @@ public final class Replica {
             raft.step(new LocalInput.Applied(feed.appliedIndex()), nowNs);
             snapshots.onApplied();
         }
-        requests.serveReads();
+        requests().serveReads();
     }
 
     /** The state that is saved is captured: updates go on beside the rest. */
@@ -290,7 +284,7 @@ public final class Replica {
         }
         // What became committed is applied first: completed callers propose again, and that goes out in this turn.
         drain();
-        if (failure == null && requests.submit(nowNs)) {
+        if (failure == null && requests().submit(nowNs)) {
             drain();
         }
         publish();
@@ -342,9 +336,9 @@ public final class Replica {
         for (int i = 0; i < update.ranges.size(); i++) {
             services.readRange(this, update.ranges.get(i));
         }
-        requests.onUpdate(update);
+        requests().onUpdate(update);
         for (int i = 0; i < update.snapshotsWanted.size(); i++) {
-            offers.offer(update.snapshotsWanted.get(i), turnNs);
+            offers().offer(update.snapshotsWanted.get(i), turnNs);
         }
         if (update.snapshotOffer != null) {
             services.fetch(this, update.snapshotOffer, hostOf(update.snapshotOffer.from()));
@@ -356,7 +350,7 @@ public final class Replica {
                             + "(StoppedHost.discard) and join",
                     null);
         } else if (update.removed) {
-            requests.onRemoved();
+            requests().onRemoved();
             takeOut("removed from its group", null);
             handle.publishRemoval();
             services.onRemoved(this);
@@ -377,12 +371,12 @@ public final class Replica {
 
     /** The leader asks which snapshot is here, since its host sends as many as it may. */
     public void onSnapshotWanted(HostRequest.SnapshotWanted wanted, String fromHost) {
-        offers.onWanted(wanted, fromHost);
+        offers().onWanted(wanted, fromHost);
     }
 
     /** Another member has a snapshot. */
     public void onSnapshotHeld(HostRequest.SnapshotHeld held, String fromHost, long nowNs) {
-        offers.onHeld(held, fromHost, nowNs);
+        offers().onHeld(held, fromHost, nowNs);
     }
 
     /** A host fetches this snapshot: the log behind it is kept for a while. */
@@ -398,7 +392,7 @@ public final class Replica {
     private void onLeadership(boolean transferred) {
         RoleKind role = raft.role();
         if (lastRole == RoleKind.LEADER && role != RoleKind.LEADER) {
-            requests.onLeadershipLost(transferred);
+            requests().onLeadershipLost(transferred);
         }
         lastRole = role;
         publish();
@@ -409,7 +403,7 @@ public final class Replica {
     private void publish() {
         status.publish();
         if (raft.hasCommittedInTerm()) {
-            requests.onReady();
+            requests().onReady();
         }
     }
 
@@ -417,28 +411,28 @@ public final class Replica {
 
     /** True if some caller waits here. */
     public boolean hasPending() {
-        return !requests.isEmpty() || snapshots.hasCallers();
+        return (requests != null && !requests.isEmpty()) || snapshots.hasCallers();
     }
 
     /** Reads that count against what may wait here. */
     public int waitingReads() {
-        return requests.waitingReads();
+        return requests().waitingReads();
     }
 
     /** Looks at deadlines of callers, which are on real time, and repeats lost questions, which are on {@code protocolNowNs}. */
     public void checkDeadlines(long nowNs, long protocolNowNs) {
-        requests.checkDeadlines(nowNs, protocolNowNs);
+        requests().checkDeadlines(nowNs, protocolNowNs);
         snapshots.checkDeadlines(nowNs);
     }
 
     /** Removes and returns the requests that the successor of this replica can serve after a snapshot install. */
     public List<Request> takeRepeatable() {
-        return requests.takeRepeatable();
+        return requests().takeRepeatable();
     }
 
     /** Tells every caller that waits here. */
     public void failPending(FlotillaException cause) {
-        requests.failAll(cause);
+        requests().failAll(cause);
         snapshots.failAll(cause);
     }
 
@@ -463,7 +457,7 @@ public final class Replica {
         }
         failure = reason;
         status.publishFailure(reason);
-        requests.failAll(reason, cause);
+        requests().failAll(reason, cause);
         handle.machine().stopSaving();
         snapshots.failAll(new FlotillaException.Unavailable(Outcome.UNKNOWN, key + " is disabled: " + reason, cause));
         services.onLeadership(this);
@@ -485,6 +479,49 @@ public final class Replica {
     /** True while another thread works for this replica, which is not let go before that has ended. */
     public boolean isBusy() {
         return feed.isBusy() || snapshots.isSaving();
+    }
+
+    public SleepState sleep() {
+        return sleep;
+    }
+
+    /** Frees the queues and buffers that a suspended replica does not need. */
+    public void shrink() {
+        if (requests != null && requests.isEmpty()) {
+            lastReadId = requests.lastReadId();
+            requests = null;
+        }
+        offers = null;
+        feed.shrink();
+        raft.shrink();
+    }
+
+    PendingRequests requests() {
+        if (requests == null) {
+            requests = new PendingRequests(this, services, batcher, feed, lastReadId);
+        }
+        return requests;
+    }
+
+    private SnapshotOffers offers() {
+        if (offers == null) {
+            offers = new SnapshotOffers(this, snapshots, services);
+        }
+        return offers;
+    }
+
+    /** Whether everything is applied, synced and compacted, and no caller waits, so that no timer is needed. */
+    public boolean isIdle() {
+        return failure == null
+                && !recovering
+                && !hasPending()
+                && feed.isIdle(raft.lastIndex())
+                && snapshots.isIdle(turnNs)
+                && compactable() < raft.firstIndex();
+    }
+
+    public long electionTimeoutNs() {
+        return handle.config().electionTimeoutMs() * 1_000_000L;
     }
 
     /** Asks for a sync of an on-disk machine as its next work; false if there is nothing to sync. */
@@ -518,34 +555,6 @@ public final class Replica {
         retired = true;
     }
 
-    /** Notes that the replica is on (off) the worker's list of those where callers wait; true if that is a change. */
-    public boolean listAsPending(boolean listed) {
-        boolean change = listedAsPending != listed;
-        listedAsPending = listed;
-        return change;
-    }
-
-    /** As {@link #listAsPending}, for leaders whose commit index some member does not know. */
-    public boolean listAsLagging(boolean listed) {
-        boolean change = listedAsLagging != listed;
-        listedAsLagging = listed;
-        return change;
-    }
-
-    /** As {@link #listAsPending}, for replicas that wait for a snapshot thread. */
-    public boolean listAsSaver(boolean listed) {
-        boolean change = listedAsSaver != listed;
-        listedAsSaver = listed;
-        return change;
-    }
-
-    /** As {@link #listAsPending}, for leaders. */
-    public boolean listAsLeader(boolean listed) {
-        boolean change = listedAsLeader != listed;
-        listedAsLeader = listed;
-        return change;
-    }
-
     /** A leader's heartbeat has left: if it has nothing else to say, the next one is due at {@code untilNs} only. */
     public void rest(long untilNs) {
         quiet = raft.isQuiet();
@@ -555,20 +564,5 @@ public final class Replica {
     /** True if the common heartbeat at {@code nowNs} may pass over this leader. */
     public boolean isResting(long nowNs) {
         return quiet && quietUntilNs - nowNs > 0;
-    }
-
-    /** The worker's timer of this replica; 0 for none. */
-    public long timerId() {
-        return timerId;
-    }
-
-    public long timerDeadlineNs() {
-        return timerDeadlineNs;
-    }
-
-    /** Notes the worker's timer. */
-    public void setTimer(long id, long deadlineNs) {
-        timerId = id;
-        timerDeadlineNs = deadlineNs;
     }
 }

@@ -14,6 +14,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.rsm.ReplicaMachine;
 import java.util.Collections;
 import java.util.SortedMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,9 @@ public final class ReplicaHandle {
     private volatile @Nullable SnapshotRecord snapshot;
 
     private volatile long fetchedBytes;
+    /** Told the group id after a change of status, membership, snapshot or first index. Set before the replica starts. */
+    private LongConsumer watcher = groupId -> {};
+
     private volatile boolean destroyed;
     private volatile StoredRecord.@Nullable SessionsRecord sessions;
     private volatile @Nullable MembershipEntry committedMembership;
@@ -106,6 +110,7 @@ public final class ReplicaHandle {
     /** A newer snapshot is on record. By the step worker alone, but before it has the replica. */
     public void publishSnapshot(SnapshotRecord newest) {
         snapshot = newest;
+        changed();
     }
 
     /** Bytes received so far of the snapshot that was last fetched from another host. */
@@ -254,6 +259,7 @@ public final class ReplicaHandle {
 
     void publishCommitted(MembershipEntry committed) {
         committedMembership = committed;
+        changed();
     }
 
     /** The first index that is still in the log; 0 until the replica is active. */
@@ -266,6 +272,7 @@ public final class ReplicaHandle {
         ReplicaStatus now = status;
         if (!now.words().equals(words) || !now.role().equals(role)) {
             status = now.withRole(role, words);
+            changed();
         }
     }
 
@@ -275,6 +282,7 @@ public final class ReplicaHandle {
 
     void publishLeader(LeaderInfo leader) {
         status = status.withLeader(leader);
+        changed();
         if (leader.replicaId() != config.replicaId()) {
             matched = Collections.emptySortedMap();
         }
@@ -290,6 +298,17 @@ public final class ReplicaHandle {
     void publishIndexes(long first, long commit, long last) {
         lastIndex = last;
         commitIndex = commit;
-        firstIndex = first;
+        if (firstIndex != first) {
+            firstIndex = first;
+            changed();
+        }
+    }
+
+    public void watch(LongConsumer newWatcher) {
+        watcher = newWatcher;
+    }
+
+    private void changed() {
+        watcher.accept(config.groupId());
     }
 }

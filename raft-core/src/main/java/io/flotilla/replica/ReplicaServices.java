@@ -32,7 +32,7 @@ public interface ReplicaServices {
     void recordMemberships(long groupId, long groupUid, List<MembershipEntry> memberships);
 
     /** The newest committed membership is another than before, or the replica begins with it. */
-    void onCommitted(Membership membership);
+    void onCommitted(Replica replica, Membership membership);
 
     /** Hands over apply work; answered by {@link Replica#onApplied}, perhaps before this returns. */
     void apply(ApplyTask task);

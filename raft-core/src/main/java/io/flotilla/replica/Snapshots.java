@@ -256,6 +256,11 @@ final class Snapshots {
         return saving;
     }
 
+    /** Whether no snapshot is being taken or sent, is due, or waits for a retry. */
+    boolean isIdle(long nowNs) {
+        return underWay == null && served == null && (failures == 0 || nowNs - notBeforeNs >= 0) && !isDue(nowNs);
+    }
+
     /** The thread is done. @return true if there is a file to be put on record */
     boolean onSaved(SaveTask task, long nowNs) {
         saving = false;

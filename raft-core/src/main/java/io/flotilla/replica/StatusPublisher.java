@@ -64,7 +64,7 @@ final class StatusPublisher {
         if (committed != null && committed.index() != toldMembership) {
             toldMembership = committed.index();
             handle.publishCommitted(committed);
-            services.onCommitted(committed.membership());
+            services.onCommitted(replica, committed.membership());
         }
     }
 

@@ -39,7 +39,8 @@ public final class ReplicaMachine {
 
     private final CompletableFuture<@Nullable Void> released = new CompletableFuture<>();
     private final StateMachineKind kind;
-    private final BlockCommands commands = new BlockCommands();
+    /** Reused; null until it is needed, and while the replica sleeps. */
+    private @Nullable BlockCommands reused;
     /** Null until the group uses sessions. */
     private @Nullable SessionFilter sessions;
 
@@ -104,6 +105,8 @@ public final class ReplicaMachine {
         if (low != appliedIndex + 1) {
             throw new IllegalStateException("asked to apply from " + low + " after " + appliedIndex);
         }
+        BlockCommands commands = reused == null ? new BlockCommands() : reused;
+        reused = commands;
         SessionFilter filter = filterSessions(blocks, low, high);
         if (commands.wrap(blocks, low, high, results != null || filter != null, filter) > 0) {
             busy = true;
@@ -138,6 +141,11 @@ public final class ReplicaMachine {
             }
         }
         return null;
+    }
+
+    /** Frees the buffers of the last batch. Call only while nothing is being applied. */
+    public void shrink() {
+        reused = null;
     }
 
     /** Sets the session table before the first apply. The entries from the applied index to {@code index} are not commands. */

@@ -87,6 +87,8 @@ class FeatureFormatsTest {
                 host("Destroyed", new HostMessage.Destroyed(GROUP, UID)),
                 host("Draining", new HostMessage.Draining(true)),
                 host("LeaderCount", new HostMessage.LeaderCount(258)),
+                host("Pulse", new HostMessage.Pulse(2, 5, true, GROUP)),
+                request("Sleep", new HostRequest.Sleep(1, GROUP, UID, HostRequest.Sleep.Step.ACCEPT, 2, 3, 4), 0),
                 request("Reconfigure", new HostRequest.Reconfigure(0, GROUP, UID, 0, target, 5), 0),
                 request(
                         "session entry",

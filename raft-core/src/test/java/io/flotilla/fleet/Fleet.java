@@ -24,13 +24,13 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Simulated hosts h1 to h5 whose resolvers accept every group. Each replica counts its commands. */
+/** Simulated hosts h1 to h5, with four step workers and a resolver for every group. Each replica counts its commands. */
 final class Fleet {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
     static final Duration SHORT = Duration.ofMillis(300);
     static final byte[] COMMAND = {1, 2, 3};
 
-    final Stage stage = new Stage(5, 11, EngineConfig.DEFAULT);
+    final Stage stage = new Stage(5, 11, EngineConfig.forProcessors(16));
     /** The state on disk, by "host/group". */
     final Map<String, HostCounter> disks = new TreeMap<>();
 

@@ -10,6 +10,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.ReplicaRole;
+import io.flotilla.config.EngineConfig;
 import io.flotilla.config.LeaderBalancing;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +26,8 @@ class LeaderPlacementTest {
     private static final int GROUPS = 12;
 
     private static Fleet fleet(@Nullable LeaderBalancing balancing) {
-        Fleet fleet = new Fleet(IN_MEMORY, (host, config) -> config.leaderBalancing(balancing));
+        Fleet fleet = new Fleet(
+                IN_MEMORY, (host, config) -> config.engine(EngineConfig.DEFAULT).leaderBalancing(balancing));
         IntStream.rangeClosed(1, GROUPS).forEach(group -> fleet.create(group, 3));
         return fleet;
     }
@@ -51,6 +53,7 @@ class LeaderPlacementTest {
         assertThat(fleet.await(fleet.host(2).drain(TIMEOUT))).isEmpty();
         assertThat(leaders(fleet)).containsExactly(1L, 0L, 12L);
         fleet.host(1).undrain();
+        fleet.stage.runFor(10);
         fleet.await(fleet.host(1).transferLeadership(1, "h1", TIMEOUT));
     }
 

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachine;
@@ -16,6 +19,7 @@ import io.flotilla.testkit.CounterMachine;
 import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.NoSnapshots;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +67,19 @@ class CallIsolationTest {
 
         assertThat(Thread.interrupted()).isTrue();
         assertThat(locks).hasValue(0);
+        assertThat(machines.open()).isZero();
+    }
+
+    @Test
+    void closeReachesMoreStateMachinesThanThePoolCanQueue() {
+        HostCounter machines = new HostCounter(StateMachineKind.IN_MEMORY, 0);
+        NodeHost host = new Stage(2, 1, EngineConfig.DEFAULT).start("h1");
+        for (long group = 1; group <= 4_200; group++) {
+            host.startReplica(GroupConfig.founding(group, 1, Map.of(1L, "h1", 2L, "h2")), machines.factory());
+        }
+
+        host.close();
+
         assertThat(machines.open()).isZero();
     }
 

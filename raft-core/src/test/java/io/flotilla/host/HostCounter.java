@@ -72,6 +72,12 @@ public final class HostCounter {
         synced = new long[] {-5, 1_000_000};
     }
 
+    public void failSnapshots() {
+        beforeSave = () -> {
+            throw new IllegalStateException("cannot save");
+        };
+    }
+
     /** From now on every update is durable at once, so that the state is ahead of its last sync after a crash. */
     public void writeThrough() {
         writeThrough = true;

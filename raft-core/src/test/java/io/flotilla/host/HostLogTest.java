@@ -39,6 +39,7 @@ class HostLogTest {
     @Test
     void groupsThatCannotBeServedAreNamedAndThoseThatCanAgain() {
         HostLog log = new HostLog("h1", 0);
+        groups(0).forEach((group, status) -> log.onStatus(group, status, TimeUnit.SECONDS.toNanos(1)));
         log.write(TimeUnit.SECONDS.toNanos(1), groups(0));
         log.write(TimeUnit.SECONDS.toNanos(5), groups(0));
         log.write(TimeUnit.SECONDS.toNanos(7), groups(2));

@@ -1,5 +1,6 @@
 package io.flotilla.transport;
 
+import io.flotilla.config.EngineConfig;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -38,17 +39,18 @@ public record NettyTransportConfig(
 
     /** Plaintext between loopback addresses; anything else is refused. */
     public static NettyTransportConfig loopback() {
-        return new NettyTransportConfig(null, false, 1, TransportLimits.DEFAULT);
+        return new NettyTransportConfig(null, false, defaultThreads(), TransportLimits.DEFAULT);
     }
 
     /** Plaintext on any address. Anyone who can reach the port can impersonate any host. */
     public static NettyTransportConfig plaintext() {
-        return new NettyTransportConfig(null, true, 1, TransportLimits.DEFAULT);
+        return new NettyTransportConfig(null, true, defaultThreads(), TransportLimits.DEFAULT);
     }
 
     /** Mutual TLS. */
     public static NettyTransportConfig mutualTls(Path ca, Path certificate, Path key) {
-        return new NettyTransportConfig(new TlsFiles(ca, certificate, key), false, 1, TransportLimits.DEFAULT);
+        return new NettyTransportConfig(
+                new TlsFiles(ca, certificate, key), false, defaultThreads(), TransportLimits.DEFAULT);
     }
 
     /** Returns a copy with the given number of event loop threads, 1..64. */
@@ -59,5 +61,10 @@ public record NettyTransportConfig(
     /** Returns a copy with the given limits. */
     public NettyTransportConfig withLimits(TransportLimits newLimits) {
         return new NettyTransportConfig(tls, insecure, eventLoopThreads, newLimits);
+    }
+
+    /** One event loop for each step worker of the default engine settings. */
+    private static int defaultThreads() {
+        return EngineConfig.forThisMachine().stepWorkers();
     }
 }

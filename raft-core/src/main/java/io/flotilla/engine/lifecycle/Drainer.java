@@ -8,18 +8,21 @@ import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** Moves the leaderships of one step worker to other hosts, and keeps them away until the drain ends. */
 public final class Drainer {
     /** Time without forwarded requests after which peers are assumed to know the new leaders. */
     private static final long QUIET_NS = 60_000_000L;
+
+    private static final int MAX_TRANSFERS = 512;
 
     private record Waiter(long deadlineNs, CompletableFuture<List<Long>> done) {}
 
@@ -32,6 +35,10 @@ public final class Drainer {
     /** By group: the host of the latest transfer, which is avoided if that transfer fails. */
     private final Map<Long, String> targets = new TreeMap<>();
 
+    /** By host: the leaderships that it had when the drain began, plus those it was given since. */
+    private final Map<String, Integer> load = new TreeMap<>();
+
+    private final ArrayDeque<Replica> sleepingLeaders = new ArrayDeque<>();
     private boolean draining;
     private long busyAtNs;
     private long received;
@@ -49,6 +56,14 @@ public final class Drainer {
             busyAtNs = timers.nowNs() - QUIET_NS;
         }
         draining = true;
+        load.clear();
+        sleepingLeaders.clear();
+        for (Replica replica : groups.all()) {
+            load.merge(replica.handle().leader().hostId(), 1, Integer::sum);
+            if (leads(replica) && !replica.sleep().isAwake()) {
+                sleepingLeaders.add(replica);
+            }
+        }
         waiters.add(new Waiter(timers.nowNs() + drain.timeoutNs(), drain.done()));
         announce();
         poll();
@@ -58,6 +73,7 @@ public final class Drainer {
     public void cancel() {
         draining = false;
         targets.clear();
+        sleepingLeaders.clear();
         announce();
         answer(true);
     }
@@ -90,7 +106,8 @@ public final class Drainer {
         for (Waiter waiter : List.copyOf(waiters)) {
             if (all || waiter.deadlineNs - timers.nowNs() <= 0) {
                 waiters.remove(waiter);
-                waiter.done.complete(groups.leaders().all().stream()
+                waiter.done.complete(groups.all().stream()
+                        .filter(Drainer::leads)
                         .map(leader -> leader.key().groupId())
                         .toList());
             }
@@ -107,29 +124,27 @@ public final class Drainer {
 
     /** Gives each leadership to the eligible host with the fewest. Returns whether any transfer is in flight. */
     private boolean handOver() {
-        boolean inFlight = false;
-        Map<String, Integer> load = new TreeMap<>();
+        int inFlight = 0;
         for (int i = 0; i < groups.count(); i++) {
-            Replica replica = groups.get(i);
-            boolean transferring = replica.failure() == null && replica.raft().isTransferring();
-            inFlight |= transferring;
-            load.merge(
-                    transferring
-                            ? targets.getOrDefault(replica.key().groupId(), "")
-                            : replica.handle().leader().hostId(),
-                    1,
-                    Integer::sum);
+            inFlight += groups.get(i).failure() == null && groups.get(i).raft().isTransferring() ? 1 : 0;
+        }
+        for (int i = inFlight; i < MAX_TRANSFERS && !sleepingLeaders.isEmpty(); i++) {
+            groups.touchIfHere(sleepingLeaders.remove());
         }
         for (Replica leader : groups.leaders().all()) {
-            if (!leader.raft().isTransferring()) {
-                inFlight |= transfer(leader, load);
+            if (!leader.raft().isTransferring() && transfer(leader)) {
+                inFlight++;
             }
         }
-        return inFlight;
+        return inFlight > 0 || !sleepingLeaders.isEmpty();
     }
 
-    private boolean transfer(Replica leader, Map<String, Integer> load) {
-        long electionNs = TimeUnit.MILLISECONDS.toNanos(leader.handle().config().electionTimeoutMs());
+    private static boolean leads(Replica replica) {
+        return replica.failure() == null && replica.raft().role() == RoleKind.LEADER;
+    }
+
+    private boolean transfer(Replica leader) {
+        long electionNs = leader.electionTimeoutNs();
         long best = 0;
         String bestHost = "";
         long bestCost = Long.MAX_VALUE;

@@ -220,7 +220,9 @@ public final class Lifecycle {
         }
         Replica replica = replica(handle, raft);
         add(replica);
-        if (isAlone(replica) || (start.bootstrap() != null && isFirstToStand(handle))) {
+        groups.policy().onStarted(replica);
+        if ((isAlone(replica) || (start.bootstrap() != null && isFirstToStand(handle)))
+                && groups.policy().admitElection(replica)) {
             groups.input(replica, new LocalInput.Campaign());
         }
     }

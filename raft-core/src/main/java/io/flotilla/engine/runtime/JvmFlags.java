@@ -11,9 +11,12 @@ public final class JvmFlags {
 
     /** @throws FlotillaException.InvalidRequest naming the flag, if this JVM was started without it */
     public static void require() {
-        if (!isOpenTo(DirectBuffer.class.getModule())) {
+        Module agrona = DirectBuffer.class.getModule();
+        if (!isOpenTo(agrona)) {
             throw new FlotillaException.InvalidRequest("this JVM was started without the flag that Flotilla needs:"
-                    + " --add-opens java.base/jdk.internal.misc=ALL-UNNAMED (for a runnable jar, the line Add-Opens:"
+                    + " --add-opens java.base/jdk.internal.misc="
+                    + (agrona.isNamed() ? agrona.getName() : "ALL-UNNAMED")
+                    + " (for a runnable jar, the line Add-Opens:"
                     + " java.base/jdk.internal.misc in its manifest)");
         }
     }

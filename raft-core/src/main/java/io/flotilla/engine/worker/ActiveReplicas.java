@@ -5,7 +5,9 @@ import io.flotilla.Outcome;
 import io.flotilla.model.LocalInput;
 import io.flotilla.raft.ProtocolError;
 import io.flotilla.replica.Replica;
+import io.flotilla.replica.SleepState;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +26,10 @@ public final class ActiveReplicas {
     private final Timers timers;
     private final Leaders leaders;
     private final Long2ObjectHashMap<Replica> byGroup = new Long2ObjectHashMap<>();
-    /** In the order of their start: what iterates does so over this. */
+    /** The replicas that are awake. Periodic work visits only these. */
     private final ArrayList<Replica> replicas = new ArrayList<>();
+
+    private SleepPolicy policy = SleepPolicy.NEVER;
     /** Where callers wait; one that has none any more leaves at the next look at the deadlines. */
     private final ArrayList<Replica> pending = new ArrayList<>();
 
@@ -44,11 +48,67 @@ public final class ActiveReplicas {
         return leaders;
     }
 
+    /** Sets the policy, which is built after this object because it needs it. */
+    public void setPolicy(SleepPolicy newPolicy) {
+        policy = newPolicy;
+    }
+
+    public SleepPolicy policy() {
+        return policy;
+    }
+
     // ---- which there are --------------------------------------------------------------------------------------------
 
     public void add(Replica replica) {
         byGroup.put(replica.key().groupId(), replica);
+        list(replica);
+    }
+
+    private void list(Replica replica) {
+        SleepState state = replica.sleep();
+        state.phase = SleepState.Phase.AWAKE;
+        state.used = false;
+        state.sinceNs = timers.protocolNowNs();
+        state.position = replicas.size();
         replicas.add(replica);
+    }
+
+    private void unlist(Replica replica) {
+        Replica last = replicas.remove(replicas.size() - 1);
+        if (last != replica) {
+            last.sleep().position = replica.sleep().position;
+            replicas.set(last.sleep().position, last);
+        }
+        leaders.forget(replica);
+        timers.disarm(replica);
+    }
+
+    /** Stops the timers and heartbeats of an awake replica until its next input. */
+    public void suspend(Replica replica, SleepState.Phase phase) {
+        act();
+        replica.publishStatus(timers.protocolNowNs());
+        unlist(replica);
+        replica.shrink();
+        replica.sleep().phase = phase;
+        replica.sleep().sinceNs = timers.protocolNowNs();
+    }
+
+    /** Restarts the timers of a suspended replica. */
+    public void resume(Replica replica) {
+        long suspendedNs = timers.protocolNowNs() - replica.sleep().sinceNs;
+        list(replica);
+        leaders.onLeadership(replica);
+        input(replica, new LocalInput.Resume(suspendedNs));
+    }
+
+    /** A copy of the list of all replicas, awake or not. */
+    public List<Replica> all() {
+        return new ArrayList<>(byGroup.values());
+    }
+
+    /** The number of replicas that are asleep or wait for their election. */
+    public int suspended() {
+        return byGroup.size() - replicas.size();
     }
 
     /** Takes a replica out, so that it never acts again. Returns null if there is none. */
@@ -57,19 +117,22 @@ public final class ActiveReplicas {
         Replica replica = byGroup.remove(groupId);
         if (replica != null) {
             lastFound = null;
-            replicas.remove(replica);
-            leaders.forget(replica);
-            timers.disarm(replica);
+            if (replica.sleep().isAwake()) {
+                unlist(replica);
+            }
+            replica.sleep().phase = SleepState.Phase.AWAKE; // so that nothing resumes it
+            policy.onGone(replica);
             replica.retire();
         }
         return replica;
     }
 
+    /** The number of awake replicas. */
     public int count() {
         return replicas.size();
     }
 
-    /** The replica at {@code place}, by the order of their start. */
+    /** The awake replica at {@code place}. */
     public Replica get(int place) {
         return replicas.get(place);
     }
@@ -106,6 +169,9 @@ public final class ActiveReplicas {
 
     /** The replica acts at the end of the turn. */
     public void touch(Replica replica) {
+        if (!replica.sleep().isAwake()) {
+            policy.wake(replica);
+        }
         if (replica.touch()) {
             touched.add(replica);
         }
@@ -149,6 +215,9 @@ public final class ActiveReplicas {
 
     /** Does something to one replica; a broken invariant or a bug fails that replica alone. */
     public void guarded(Replica replica, Action action) {
+        if (!replica.sleep().isAwake()) {
+            policy.wake(replica);
+        }
         try {
             action.on(replica, timers.protocolNowNs());
         } catch (ProtocolError
@@ -164,8 +233,8 @@ public final class ActiveReplicas {
 
     /** None takes part any more, for a reason that is not theirs. */
     public void takeOutAll(String reason) {
-        for (int i = 0; i < replicas.size(); i++) {
-            replicas.get(i).takeOut(reason, null);
+        for (Replica replica : all()) {
+            replica.takeOut(reason, null);
         }
     }
 
@@ -192,6 +261,10 @@ public final class ActiveReplicas {
     public void checkDeadlines(long nowNs) {
         for (int i = 0; i < pending.size(); i++) {
             Replica replica = pending.get(i);
+            if (!replica.sleep().isAwake()) {
+                replica.checkDeadlines(nowNs, timers.protocolNowNs()); // only callers of ready() wait here
+                continue;
+            }
             // Also of one that was stopped: its last work may hang, and callers wait for that.
             guarded(replica, (r, protocolNowNs) -> r.checkDeadlines(nowNs, protocolNowNs));
             if (isHere(replica)) {
@@ -203,7 +276,7 @@ public final class ActiveReplicas {
 
     /** Tells every caller that waits at a replica. */
     public void failPending(FlotillaException cause) {
-        for (Replica replica : replicas) {
+        for (Replica replica : all()) {
             replica.failPending(cause);
         }
     }

@@ -2,6 +2,7 @@ package io.flotilla.engine.worker;
 
 import io.flotilla.raft.RaftObserver;
 import io.flotilla.raft.RoleKind;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A step worker's counters since its start. Written by the worker, read by any thread. */
@@ -12,6 +13,7 @@ public final class Counters implements RaftObserver {
     private final AtomicLong ignored = new AtomicLong();
     private final AtomicLong writeBatches = new AtomicLong();
     private final AtomicLong snapshots = new AtomicLong();
+    private volatile int suspended;
     private final Gauges load = new Gauges();
 
     /** What waits in the worker. */
@@ -80,5 +82,20 @@ public final class Counters implements RaftObserver {
     /** One writer: no locked instruction. */
     private static void increment(AtomicLong counter) {
         counter.lazySet(counter.get() + 1);
+    }
+
+    public void setSuspended(int replicas) {
+        suspended = replicas;
+    }
+
+    /** Adds the counters to {@code totals}, by name. */
+    public void addTo(Map<String, Long> totals) {
+        totals.merge("read_rounds", readRounds(), Long::sum);
+        totals.merge("campaigns", campaigns(), Long::sum);
+        totals.merge("leader_changes", leaderChanges(), Long::sum);
+        totals.merge("inputs_ignored", ignored(), Long::sum);
+        totals.merge("write_batches", writeBatches(), Long::sum);
+        totals.merge("snapshots", snapshots(), Long::sum);
+        totals.merge("replicas_asleep", (long) suspended, Long::sum);
     }
 }

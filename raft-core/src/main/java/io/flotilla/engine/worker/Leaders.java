@@ -37,6 +37,9 @@ public final class Leaders {
 
     /** A replica has begun or ceased to lead. */
     public void onLeadership(Replica replica) {
+        if (replica.failure() != null) {
+            groups.policy().onGone(replica);
+        }
         boolean leads = replica.failure() == null && replica.raft().role() == RoleKind.LEADER;
         if (replica.listAsLeader(leads)) {
             if (leads) {
@@ -62,11 +65,11 @@ public final class Leaders {
      * idle groups cost a third. Nothing is decided by how often a leader is heard, only by its silence for a whole timeout.
      */
     void beat(long now, long periodNs) {
-        for (int i = 0; i < leaders.size(); i++) {
-            Replica leader = leaders.get(i);
+        for (Replica leader : all()) {
             if (!leader.isResting(now)) {
                 groups.input(leader, HEARTBEAT_DUE);
-                leader.rest(now + electionNs(leader) / 3 - periodNs);
+                leader.rest(now + leader.electionTimeoutNs() / 3 - periodNs);
+                groups.policy().onHeartbeat(leader);
             }
         }
     }
@@ -100,7 +103,7 @@ public final class Leaders {
         for (int i = 0; i < leaders.size(); i++) {
             Replica leader = leaders.get(i);
             long member = leader.memberOn(hostId);
-            if (member != 0) {
+            if (member != 0 && leader.raft().isStreamingTo(member)) {
                 groups.input(leader, new LocalInput.Unreachable(member));
             }
         }
@@ -133,7 +136,7 @@ public final class Leaders {
                     TimeUnit.NANOSECONDS.toMillis(silentNs));
         }
         for (Replica leader : new ArrayList<>(leaders)) {
-            if (silentNs > RESIGN_NS + 2 * electionNs(leader) && successor(leader, now) != 0) {
+            if (silentNs > RESIGN_NS + 2 * leader.electionTimeoutNs() && successor(leader, now) != 0) {
                 groups.input(leader, RESIGN);
             }
         }
@@ -156,10 +159,6 @@ public final class Leaders {
 
     /** The voter that is to lead instead; 0 if none was heard lately. */
     private static long successor(Replica leader, long now) {
-        return leader.raft().successor(now - electionNs(leader));
-    }
-
-    private static long electionNs(Replica leader) {
-        return TimeUnit.MILLISECONDS.toNanos(leader.handle().config().electionTimeoutMs());
+        return leader.raft().successor(now - leader.electionTimeoutNs());
     }
 }

@@ -83,7 +83,9 @@ public final class Outbound {
             finishRequests(lane);
             lane.requests.add(request);
         }
-        lane.requestIds.addLong(request.requestId());
+        if (!(request instanceof HostRequest.Sleep)) { // its id is not that of a forwarded request
+            lane.requestIds.addLong(request.requestId());
+        }
     }
 
     public void send(String hostId, HostResponse response) {

@@ -4,6 +4,8 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
 import io.flotilla.replica.Replica;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.agrona.DeadlineTimerWheel;
 import org.agrona.collections.Long2ObjectHashMap;
@@ -60,10 +62,14 @@ public final class Timers {
 
         /** Compacts logs. */
         void compact();
+
+        /** Called once per heartbeat interval. */
+        default void beat(boolean storeStalled) {}
     }
 
     private final long heartbeatPeriodNs;
     private final DeadlineTimerWheel wheel;
+    private final List<Replica> fired = new ArrayList<>();
     private final Long2ObjectHashMap<Replica> byTimer = new Long2ObjectHashMap<>();
     /** Timers that are not at a beat: the wheel is looked at in every tick while there are any. */
     private int nearTimers;
@@ -136,6 +142,7 @@ public final class Timers {
         int work = 0;
         if (now - heartbeatAtNs >= 0) {
             heartbeatAtNs = beatBefore(now) + heartbeatPeriodNs;
+            worker.beat(worker.storeSilentNs() > STORE_PATIENCE_NS);
             groups.leaders().beat(now, heartbeatPeriodNs);
         }
         if (now - commitAtNs >= 0) {
@@ -164,9 +171,10 @@ public final class Timers {
         }
         if (now - wheelAtNs >= 0) {
             while (wheel.currentTickTime() - now <= 0 && wheel.timerCount() > 0) {
-                work += wheel.poll(now, (unit, time, timerId) -> fire(groups, timerId), EXPIRIES_PER_TURN);
+                work += wheel.poll(now, (unit, time, timerId) -> fire(timerId), EXPIRIES_PER_TURN);
             }
             wheel.currentTickTime(now);
+            tick(groups);
             wheelAtNs = nearTimers > 0 ? now + WHEEL_TICK_NS : heartbeatAtNs;
         }
         return work;
@@ -177,13 +185,25 @@ public final class Timers {
         return byTimer.size();
     }
 
-    private boolean fire(ActiveReplicas groups, long timerId) {
+    private boolean fire(long timerId) {
         Replica replica = byTimer.remove(timerId);
         if (replica != null) {
             forget(replica);
-            groups.input(replica, new LocalInput.Tick());
+            fired.add(replica);
         }
         return true;
+    }
+
+    /** Runs outside the wheel's poll, because parking a replica arms and cancels timers. */
+    private void tick(ActiveReplicas groups) {
+        for (int i = 0; i < fired.size(); i++) {
+            Replica replica = fired.get(i);
+            if (!replica.raft().suspension().isElectionDue(protocolNowNs)
+                    || groups.policy().admitElection(replica)) {
+                groups.input(replica, new LocalInput.Tick());
+            }
+        }
+        fired.clear();
     }
 
     /**
@@ -231,8 +251,8 @@ public final class Timers {
     }
 
     /** When the worker must run again by itself. Asked once, at the end of a turn that found nothing to do. */
-    public long nextDeadlineNs(ActiveReplicas groups, boolean callersWait, boolean loaded) {
-        long next = Long.MAX_VALUE;
+    public long nextDeadlineNs(ActiveReplicas groups, boolean callersWait, boolean loaded, boolean beats) {
+        long next = beats ? heartbeatAtNs : Long.MAX_VALUE;
         if (!groups.leaders().isEmpty()) {
             next = Math.min(next, heartbeatAtNs);
             if (groups.leaders().anyCommitLagging()) {
@@ -242,7 +262,7 @@ public final class Timers {
         if (callersWait || groups.anyPending()) {
             next = Math.min(next, deadlinesAtNs);
         }
-        if (groups.count() > 0 || loaded) {
+        if (groups.count() + groups.suspended() > 0 || loaded) {
             next = Math.min(next, statusAtNs);
         }
         if (wheel.timerCount() > 0) {

@@ -84,4 +84,7 @@ public sealed interface WorkerEvent {
 
     /** Another host reports that a group was destroyed. */
     record Destroyed(HostMessage.Destroyed group) implements WorkerEvent {}
+
+    /** A step worker of another host is alive. */
+    record Pulsed(HostMessage.Pulse pulse, String fromHost) implements WorkerEvent {}
 }

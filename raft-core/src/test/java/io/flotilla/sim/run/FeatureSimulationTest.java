@@ -6,7 +6,6 @@ import io.flotilla.sim.Campaign;
 import io.flotilla.sim.Quiet;
 import io.flotilla.sim.Scenario;
 import io.flotilla.sim.ScenarioFile;
-import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Seeds;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Setup;
@@ -14,9 +13,6 @@ import io.flotilla.sim.Shape;
 import io.flotilla.sim.Simulation;
 import io.flotilla.sim.World;
 import io.flotilla.sim.check.Coverage;
-import io.flotilla.sim.work.KvWorkload;
-import io.flotilla.sim.work.Operation;
-import io.flotilla.sim.work.Workload;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -64,39 +60,7 @@ class FeatureSimulationTest {
     }
 
     /** The key-value workload, which also adds up the coverage of its run. */
-    final class CountingWorkload implements Workload {
-        private final Workload kv = new KvWorkload();
-
-        @Override
-        public Operation next(World world, SeededNumbers numbers) {
-            return kv.next(world, numbers);
-        }
-
-        @Override
-        public Operation probe(World world, long group) {
-            return kv.probe(world, group);
-        }
-
-        @Override
-        public Operation look(World world, long group) {
-            return kv.look(world, group);
-        }
-
-        @Override
-        public void called(World world, Operation operation) {
-            kv.called(world, operation);
-        }
-
-        @Override
-        public void ended(World world, Operation operation) {
-            kv.ended(world, operation);
-        }
-
-        @Override
-        public Operation large(World world, long group) {
-            return kv.large(world, group);
-        }
-
+    final class CountingWorkload extends ObservedKvWorkload {
         @Override
         public boolean finished(World world) {
             for (Coverage situation : Coverage.values()) {
@@ -105,7 +69,7 @@ class FeatureSimulationTest {
             if (world.facts().reached(Coverage.DUPLICATE_COMMITTED) > 0) {
                 kindsWithDuplicates.add(world.shape().get(Setting.MACHINE));
             }
-            return kv.finished(world);
+            return super.finished(world);
         }
     }
 }

@@ -32,7 +32,9 @@ public final class HostWiring {
                 .listenAddress(config.listen().toString())
                 .advertisedAddress(advertised(config.address().toString()))
                 .addresses(addresses(config))
-                .engine(EngineConfig.DEFAULT.withWorkers(1, config.threads()).withApplyWithStep(true))
+                .engine(EngineConfig.DEFAULT
+                        .withWorkers(EngineConfig.forThisMachine().stepWorkers(), config.threads())
+                        .withApplyWithStep(true))
                 .build();
     }
 

@@ -1,0 +1,75 @@
+package io.flotilla.engine;
+
+import io.flotilla.codec.HostMessage;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.lifecycle.RemovalProbe;
+import io.flotilla.engine.routing.RemoteGroupRouter;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.replica.Replica;
+
+/** Passes connection changes and the messages of other hosts to the parts of a step worker. Owned by that worker. */
+record PeerEvents(
+        int worker,
+        PeerIncarnations peers,
+        Outbound outbound,
+        RemoteGroupRouter router,
+        RemovalProbe probe,
+        FrameDelivery parts) {
+    void deliver(WorkerEvent event) {
+        if (event instanceof WorkerEvent.Pulsed pulsed) {
+            parts.hibernation().onPulse(pulsed.pulse(), pulsed.fromHost());
+        } else if (event instanceof WorkerEvent.Destroyed destroyed) {
+            onDestroyed(destroyed.group());
+        } else if (event instanceof WorkerEvent.Unreachable lost) {
+            onUnreachable(lost.hostId());
+        } else if (event instanceof WorkerEvent.AnswersLost lost) {
+            parts.forwarding().onLost(lost.hostId());
+        } else if (event instanceof WorkerEvent.Connected connected) {
+            onConnected(connected.hostId());
+        } else if (event instanceof WorkerEvent.Other other) {
+            parts.others().onOther(other.group(), other.fromHost());
+        } else if (event instanceof WorkerEvent.Orphaned orphaned) {
+            parts.deletion().answerIfDestroyed(orphaned.orphan().groupId(), orphaned.fromHost());
+            probe.onOrphan(orphaned.orphan(), orphaned.fromHost());
+        } else if (event instanceof WorkerEvent.Wanted wanted) {
+            parts.deletion().answerIfDestroyed(wanted.groupId(), wanted.fromHost());
+            router.onGroupWanted(wanted.groupId(), wanted.fromHost());
+            wakeIfQueued(wanted.groupId());
+        } else if (event instanceof WorkerEvent.Located located) {
+            router.onGroupAt(located.at(), located.fromHost());
+        } else if (event instanceof WorkerEvent.PinsChanged) {
+            parts.lifecycle().onPinsChanged();
+        }
+    }
+
+    /** A caller on another host waits for the group, so its election goes first. */
+    private void wakeIfQueued(long groupId) {
+        Replica replica = parts.groups().find(groupId);
+        if (replica != null && replica.sleep().queued) {
+            parts.hibernation().onRequest(replica);
+        }
+    }
+
+    private void onDestroyed(HostMessage.Destroyed group) {
+        Replica replica = parts.groups().find(group.groupId(), group.groupUid());
+        if (replica != null) {
+            replica.destroy();
+        }
+        router.onDestroyed(group.groupId());
+    }
+
+    private void onUnreachable(String host) {
+        parts.groups().leaders().onUnreachable(host);
+        parts.forwarding().onLost(host);
+        router.onUnreachable(host);
+    }
+
+    private void onConnected(String host) {
+        parts.groups().leaders().recordStores(peers);
+        Long pin = peers.durablePin(host);
+        if (pin != null && worker == 0) {
+            outbound.send(host, new HostMessage.Pinned(pin));
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package io.flotilla.engine.worker;
+
+import io.flotilla.replica.Replica;
+
+/** Decides when the replicas of a step worker are suspended. {@link ActiveReplicas} and its parts call it. */
+public interface SleepPolicy {
+    /** Never suspends a replica. */
+    SleepPolicy NEVER = new SleepPolicy() {};
+
+    /** A suspended replica is about to get an input. */
+    default void wake(Replica replica) {}
+
+    /** Returns whether a replica may start its election now. If not, it is parked until its turn. */
+    default boolean admitElection(Replica replica) {
+        return true;
+    }
+
+    /** A replica has become active. */
+    default void onStarted(Replica replica) {}
+
+    /** A leader is about to send heartbeats. */
+    default void onHeartbeat(Replica leader) {}
+
+    /** A replica has stopped, failed or been removed. */
+    default void onGone(Replica replica) {}
+
+    /** A replica has learned of a newer committed membership. */
+    default void onMembership(Replica replica) {}
+}

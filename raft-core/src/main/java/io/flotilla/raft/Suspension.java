@@ -1,0 +1,69 @@
+package io.flotilla.raft;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The protocol's part in hibernation: when a replica's timers may be suspended, and how they resume.
+ *
+ * <p>Safety argument. Suspension changes no term, vote, log or commit index. It only delays or advances ticks and
+ * heartbeats, and Raft is safe under any timing. A sleeping leader may be deposed without knowing it, so nothing is served
+ * from its memory: ReadIndex asks a quorum after the read arrives, and leases expire on the real clock.
+ */
+public final class Suspension {
+    private final Raft raft;
+
+    Suspension(Raft raft) {
+        this.raft = raft;
+    }
+
+    /**
+     * Returns the members that must agree before this leader sleeps, or null if it must stay awake. Members that are down
+     * are left out if the rest is a quorum: when they return, they ask for pre-votes, which wakes the group.
+     */
+    public @Nullable List<Long> partners(LongPredicate isDown, long nowNs) {
+        if (!(raft.role() instanceof Leader leader) || !leader.hasNothingPending() || !isSettled()) {
+            return null;
+        }
+        Replicas replicas = raft.replicas();
+        List<Long> partners = new ArrayList<>(replicas.size());
+        boolean[] present = new boolean[replicas.size()];
+        for (int i = 0; i < present.length; i++) {
+            Progress progress = leader.replication().progress(replicas.idAt(i));
+            if (progress == null) {
+                present[i] = true;
+            } else if (isDown.test(progress.id())
+                    || nowNs - progress.heardAtNs() >= raft.config().electionTimeoutNs()) {
+                if (progress.match() == 0 && !replicas.decides(i)) {
+                    return null; // a new learner exists only once it has received an invitation
+                }
+            } else if (progress.state() == Progress.State.REPLICATE
+                    && progress.match() == raft.log().lastIndex()) {
+                present[i] = true;
+                partners.add(progress.id());
+            } else {
+                return null;
+            }
+        }
+        return Quorum.active(present, replicas.incoming(), replicas.outgoing()) ? partners : null;
+    }
+
+    /** Whether the whole log is known to be committed under the current leader, and no message or transfer is pending. */
+    public boolean isSettled() {
+        RaftLog log = raft.log();
+        return raft.leaderId() != 0
+                && log.applyTo() == log.lastIndex()
+                && log.lastTerm() == raft.term()
+                && raft.transferTarget() == 0
+                && raft.outbox().held() == 0;
+    }
+
+    /** Whether the next tick would start an election, or on a learner or witness, probe for a leader. */
+    public boolean isElectionDue(long nowNs) {
+        return raft.role().kind() != RoleKind.LEADER
+                && raft.transferTarget() == 0
+                && raft.timer().isExpired(nowNs);
+    }
+}

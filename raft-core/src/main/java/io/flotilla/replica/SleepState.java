@@ -1,0 +1,39 @@
+package io.flotilla.replica;
+
+import io.flotilla.model.Membership;
+import org.jspecify.annotations.Nullable;
+
+/** The step worker's notes on the hibernation of one replica. Owned by that worker. */
+public final class SleepState {
+    /** In every phase but {@link #AWAKE} the replica has no timer and sends nothing. */
+    public enum Phase {
+        AWAKE,
+        /** Its group is idle, and it relies on the pulses of the other members' hosts. */
+        ASLEEP,
+        /** Asleep, but a host that it relies on has restarted or gone silent. It is queued to wake. */
+        UNSURE,
+        /** It has no leader, and is queued for an election. */
+        PARKED
+    }
+
+    public Phase phase = Phase.AWAKE;
+    /** Its position in the list of awake replicas. */
+    public int position;
+    /** Whether it is in a queue of the election pacer. */
+    public boolean queued;
+    /** The membership in which it last offered or agreed to sleep, so that others may rely on it; null if none do. */
+    public @Nullable Membership sleptIn;
+    /** Whether it has had a request since it started or woke. */
+    public boolean used;
+    /** While awake, the protocol time of its start, its waking or its last request; otherwise when it was suspended. */
+    public long sinceNs;
+
+    public boolean isAwake() {
+        return phase == Phase.AWAKE;
+    }
+
+    public void onRequest(long nowNs) {
+        used = true;
+        sinceNs = nowNs;
+    }
+}
