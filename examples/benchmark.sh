@@ -3,6 +3,7 @@
 # benchmark.sh build: builds without running.
 # benchmark.sh save [--name=value ...]: compares log store commits with a plain LMDB layout; one JSON line per case.
 # benchmark.sh snapshots [--name=value ...]: measures how snapshots affect concurrent writes; one JSON line.
+# benchmark.sh scale [--groups=100000]: starts, idles, restarts and fails over very many groups; one JSON line.
 # benchmark.sh jmh [JMH options]: microbenchmarks of the protocol, the save path and serialization, with allocation rates.
 #
 # JAVA_HOME selects the JDK. HEAP sets and pre-touches the heap (default 4g, not pre-touched). JOPTS adds JVM options.
@@ -25,6 +26,7 @@ heap=("-Xms${HEAP:-4g}" "-Xmx${HEAP:-4g}" -XX:+UseParallelGC)
 [ -z "${HEAP:-}" ] || heap+=(-XX:+AlwaysPreTouch)
 main=Benchmark
 case "${1:-}" in
+  scale) shift; main=ScaleBench ;;
   save) shift; main=SaveBench ;;
   # What is outside the heap can be told only when all of the heap has been touched. Collections that make room for classes would hit one measurement and not the other.
   snapshots) shift; main=SnapshotBench; heap+=(-XX:+AlwaysPreTouch -XX:MetaspaceSize=128m) ;;

@@ -1,0 +1,200 @@
+package io.flotilla.example.benchmark;
+
+import io.flotilla.LeaderInfo;
+import io.flotilla.NodeHost;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.spi.Transport;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+
+/**
+ * Takes very many idle groups through their life on three hosts: start, sleep, first write, restart, and the loss of a
+ * host. Prints one JSON line.
+ */
+public final class ScaleBench {
+    private static final String USAGE = "usage: benchmark.sh scale [--groups=100000] [--seconds=5] [--dir=DIR]";
+    /** The first groups take writes; the rest are idle. */
+    private static final int BUSY = 48;
+
+    private static final int WINDOW = 256;
+    private static final int SAMPLES = 200;
+    private static final long TIMEOUT_MS = 180_000;
+    private static final byte[] PAYLOAD = new byte[16];
+
+    private final int total;
+    private final long measuredMs;
+    private final Path directory;
+    private final JsonLine line = new JsonLine();
+    private final List<Transport> transports = new ArrayList<>();
+
+    private ScaleBench(Flags flags) {
+        total = BUSY + flags.number("groups", 100_000, 1_000, 1_000_000);
+        measuredMs = TimeUnit.SECONDS.toMillis(flags.number("seconds", 5, 1, 3600));
+        directory = Path.of(flags.text("dir", "examples/target/benchmark")).toAbsolutePath();
+        flags.requireAllUsed();
+    }
+
+    /** Exits with 0 on success, 1 if a step fails, and 2 for bad arguments. */
+    public static void main(String[] arguments) throws InterruptedException {
+        ScaleBench bench;
+        try {
+            bench = new ScaleBench(new Flags(List.of(arguments)));
+        } catch (IllegalArgumentException e) {
+            System.err.println(e.getMessage() + "\n" + USAGE);
+            System.exit(2);
+            return;
+        }
+        System.exit(bench.run() ? 0 : 1);
+    }
+
+    private boolean run() throws InterruptedException {
+        Directories.makeEmpty(directory);
+        Benchmark.putSurroundings(line.put("workload", "scale").put("idle_groups", total - BUSY));
+        try {
+            firstStart();
+            restartAndFail();
+            return true;
+        } catch (RuntimeException e) {
+            line.put("failed", e.toString());
+            return false;
+        } finally {
+            System.out.println(line);
+            Directories.remove(directory);
+        }
+    }
+
+    private Cluster open() {
+        transports.clear();
+        Wiring real = Wiring.real();
+        EngineConfig engine = EngineConfig.forThisMachine();
+        return Cluster.open(
+                directory, Target.REPLICAS, engine, new Wiring(real.logDb(), (deployment, host, address, clock) -> {
+                    Transport transport = real.transport().create(deployment, host, address, clock);
+                    transports.add(transport);
+                    return transport;
+                }));
+    }
+
+    private void firstStart() throws InterruptedException {
+        try (Cluster cluster = open()) {
+            start(cluster, 0, BUSY);
+            Leaders.spread(cluster, BUSY, TIMEOUT_MS);
+            line.put("writes_per_s_alone", throughput(cluster, 2 * measuredMs));
+            line.put("first_leaders_ms", start(cluster, BUSY, total));
+            awaitAsleep(cluster);
+            line.put("heap_kb_per_replica", Meter.heapAfterCollection() / 1024.0 / total / Target.REPLICAS);
+            line.put("writes_per_s_beside_idle", throughput(cluster, measuredMs));
+            line.put("asleep_write_p50_us", medianWriteUs(cluster));
+            line.put("awake_write_p50_us", medianWriteUs(cluster));
+            awaitAsleep(cluster);
+            Meter before = Meter.read(directory);
+            Thread.sleep(measuredMs);
+            Meter after = Meter.read(directory);
+            line.put(
+                    "idle_cpu_pct_of_one_core",
+                    100.0 * (after.cpuNanos() - before.cpuNanos()) / (after.nanos() - before.nanos()));
+        }
+    }
+
+    private void restartAndFail() throws InterruptedException {
+        long beginNs = System.nanoTime();
+        try (Cluster cluster = open()) {
+            start(cluster, 0, total);
+            line.put("restart_leaders_ms", millisSince(beginNs));
+            awaitAsleep(cluster);
+            failOver(cluster);
+        }
+    }
+
+    /** Closes the third host's sockets and event loop without a drain, which to its peers looks like a kill. */
+    private void failOver(Cluster cluster) throws InterruptedException {
+        NodeHost survivor = cluster.host(0);
+        List<LeaderInfo> before = IntStream.range(0, total)
+                .mapToObj(group -> survivor.leader(Cluster.groupId(group)))
+                .toList();
+        int[] orphaned = IntStream.range(BUSY, total)
+                .filter(group -> cluster.leader(group) == 2)
+                .toArray();
+        long killedNs = System.nanoTime();
+        transports.get(2).close();
+        Thread.sleep(100); // a write that is sent into the dying connection would have an unknown outcome
+        IntStream.range(0, SAMPLES)
+                .mapToObj(i -> cluster.propose(orphaned[i * orphaned.length / SAMPLES], 0, PAYLOAD))
+                .toList()
+                .forEach(CompletableFuture::join);
+        line.put("groups_of_killed_host", orphaned.length).put("waiting_writes_done_ms", millisSince(killedNs));
+        await(() -> Arrays.stream(orphaned).map(cluster::leader).allMatch(leader -> leader == 0 || leader == 1));
+        line.put("failover_leaders_ms", millisSince(killedNs));
+        awaitAsleep(cluster);
+        line.put(
+                "elections_in_other_groups",
+                before.stream()
+                        .filter(leader -> leader.replicaId() != 3 && !leader.equals(survivor.leader(leader.groupId())))
+                        .count());
+    }
+
+    /** Starts the groups {@code [from, to)}, and returns the milliseconds until all have a leader. */
+    private static long start(Cluster cluster, int from, int to) throws InterruptedException {
+        long beginNs = System.nanoTime();
+        cluster.startGroups(from, to - from, UnaryOperator.identity(), cluster.inMemory());
+        if (!Leaders.await(cluster, to, TIMEOUT_MS)) {
+            throw new IllegalStateException("not every group has a leader");
+        }
+        return millisSince(beginNs);
+    }
+
+    private long throughput(Cluster cluster, long warmupMs) throws InterruptedException {
+        try (Load load = new Load(cluster, BUSY, PAYLOAD.length, false)) {
+            load.open(WINDOW, 0);
+            Thread.sleep(warmupMs);
+            long beginNs = System.nanoTime();
+            load.measure(true);
+            Thread.sleep(measuredMs);
+            load.measure(false);
+            long tookMs = millisSince(beginNs);
+            load.stop(TIMEOUT_MS);
+            return 1000
+                    * IntStream.range(0, BUSY)
+                            .mapToLong(group -> load.group(group).measured())
+                            .sum()
+                    / tookMs;
+        }
+    }
+
+    /** Writes once to each of the last groups, one after another. */
+    private long medianWriteUs(Cluster cluster) {
+        return IntStream.range(total - SAMPLES, total)
+                .mapToLong(group -> {
+                    long beginNs = System.nanoTime();
+                    cluster.propose(group, cluster.leader(group), PAYLOAD).join();
+                    return TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - beginNs);
+                })
+                .sorted()
+                .toArray()[SAMPLES / 2];
+    }
+
+    private void awaitAsleep(Cluster cluster) throws InterruptedException {
+        await(() -> cluster.host(0).info().counters().getOrDefault("replicas_asleep", 0L) == total);
+    }
+
+    private static void await(BooleanSupplier condition) throws InterruptedException {
+        long beginNs = System.nanoTime();
+        do {
+            if (millisSince(beginNs) > TIMEOUT_MS) {
+                throw new IllegalStateException("the groups did not settle within " + TIMEOUT_MS + " ms");
+            }
+            Thread.sleep(1_000);
+        } while (!condition.getAsBoolean());
+    }
+
+    private static long millisSince(long beginNs) {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNs);
+    }
+}
