@@ -45,8 +45,10 @@ final class PendingRequests {
     private final PendingProposals proposals;
     private final PendingReads reads;
     private final IndexedReads indexedReads = new IndexedReads();
-    /** Some waiting proposal may be a group call or a session entry, which the leader has to check. */
+    /** Some waiting proposal may be a group call, which must not enter the log. */
     private boolean mayHaveCalls;
+
+    private boolean mayHaveSessionEntries;
     /** Lookups that run, or wait for a thread. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
     /** Lookups go where updates go, since they must not run beside them. */
@@ -103,7 +105,8 @@ final class PendingRequests {
 
     void add(Proposal proposal) {
         proposals.waiting().addLast(proposal);
-        mayHaveCalls |= proposal.kind() != EntryKind.COMMAND;
+        mayHaveCalls |= proposal.kind() == GroupCall.KIND;
+        mayHaveSessionEntries |= proposal.kind() == EntryKind.SESSION;
     }
 
     void add(ReadRequest read) {
@@ -195,8 +198,9 @@ final class PendingRequests {
 
     private void placeProposals(long nowNs) {
         if (raft.role() == RoleKind.LEADER) {
-            if (mayHaveCalls) {
+            if (mayHaveCalls || (mayHaveSessionEntries && !hasSessions())) {
                 mayHaveCalls = false;
+                mayHaveSessionEntries = false;
                 takeCalls();
             }
             batcher.append(raft, proposals, replica.groupUid(), nowNs, services.metrics());
@@ -217,9 +221,13 @@ final class PendingRequests {
         }
     }
 
+    private boolean hasSessions() {
+        return raft.membership().features().supports(GroupFeatures.SESSIONS);
+    }
+
     /** Removes the waiting proposals that must not enter the log, and serves or refuses them. */
     private void takeCalls() {
-        boolean sessions = raft.membership().features().supports(GroupFeatures.SESSIONS);
+        boolean sessions = hasSessions();
         List<Proposal> taken = new ArrayList<>(0);
         proposals
                 .waiting()

@@ -2,8 +2,8 @@ package io.flotilla.rsm;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.config.Limits;
-import java.util.ArrayDeque;
-import java.util.Iterator;
+import java.util.Arrays;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,19 +13,24 @@ import org.jspecify.annotations.Nullable;
 final class SessionResults {
     private static final long MAX_BYTES = 4L << 20;
     private static final long MIN_SWEEP_BYTES = 4L << 10;
+    private static final int MIN_CAPACITY = 16;
+    private static final int SHRINK_FACTOR = 32;
     private static final int OVERHEAD_BYTES = 64;
 
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Cached(long sessionId, long sequence, long index, long term, long value, byte @Nullable [] data) {
-        long bytes() {
-            return OVERHEAD_BYTES + (data == null ? 0L : data.length);
-        }
-    }
+    private static final int SESSION = 0;
+    private static final int SEQUENCE = 1;
+    private static final int INDEX = 2;
+    private static final int TERM = 3;
+    private static final int VALUE = 4;
+    private static final int FIELDS = 5;
 
     private final SessionTable table;
-    /** In log order. Duplicates are rare and recent, so a scan from the end is enough. */
-    private final ArrayDeque<Cached> results = new ArrayDeque<>();
 
+    /** One row per result, in log order. Every replica adds one per command, so rows are not objects. */
+    private long[] rows = {};
+
+    private byte[] @Nullable [] rowData = {};
+    private int size;
     private long bytes;
     private long sweepAtBytes = MIN_SWEEP_BYTES;
 
@@ -37,37 +42,61 @@ final class SessionResults {
         if (data != null && data.length > Limits.MAX_FRAME_BYTES) {
             return;
         }
-        Cached cached = new Cached(sessionId, sequence, index, term, value, data == null ? null : data.clone());
-        results.addLast(cached);
-        bytes += cached.bytes();
-        if (bytes > sweepAtBytes) {
+        if (size == rowData.length || bytes > sweepAtBytes) {
             sweep();
         }
+        int row = size * FIELDS;
+        rows[row + SESSION] = sessionId;
+        rows[row + SEQUENCE] = sequence;
+        rows[row + INDEX] = index;
+        rows[row + TERM] = term;
+        rows[row + VALUE] = value;
+        rowData[size] = data == null ? null : data.clone();
+        bytes += bytesOf(size++);
     }
 
-    /** Drops the results that clients have confirmed, then the oldest ones. */
+    /** Drops the results that clients have confirmed, then the oldest ones, and leaves at least half the rows free. */
     private void sweep() {
-        for (int left = results.size(); left > 0; left--) {
-            Cached cached = results.removeFirst();
-            if (table.isNeeded(cached.sessionId, cached.sequence)) {
-                results.addLast(cached);
-            } else {
-                bytes -= cached.bytes();
-            }
-        }
-        while (bytes > MAX_BYTES / 2) {
-            bytes -= results.removeFirst().bytes();
+        removeIf(i -> !table.isNeeded(rows[i * FIELDS + SESSION], rows[i * FIELDS + SEQUENCE]));
+        if (bytes > MAX_BYTES / 2) {
+            removeIf(i -> bytes > MAX_BYTES / 2);
         }
         sweepAtBytes = Math.max(MIN_SWEEP_BYTES, 2 * bytes);
+        int needed = Math.max(MIN_CAPACITY, 2 * size);
+        if (rowData.length < needed || rowData.length > SHRINK_FACTOR * needed) {
+            rows = Arrays.copyOf(rows, needed * FIELDS);
+            rowData = Arrays.copyOf(rowData, needed);
+        }
     }
 
+    private void removeIf(IntPredicate condition) {
+        int kept = 0;
+        for (int i = 0; i < size; i++) {
+            if (condition.test(i)) {
+                bytes -= bytesOf(i);
+            } else {
+                System.arraycopy(rows, i * FIELDS, rows, kept * FIELDS, FIELDS);
+                rowData[kept++] = rowData[i];
+            }
+        }
+        Arrays.fill(rowData, kept, size, null);
+        size = kept;
+    }
+
+    private long bytesOf(int i) {
+        byte[] data = rowData[i];
+        return OVERHEAD_BYTES + (data == null ? 0L : data.length);
+    }
+
+    /** Duplicates are rare and recent, so a scan from the end is enough. */
     @Nullable
     ProposalResult find(long sessionId, long sequence) {
-        for (Iterator<Cached> all = results.descendingIterator(); all.hasNext(); ) {
-            Cached cached = all.next();
-            if (cached.sessionId == sessionId && cached.sequence == sequence) {
+        for (int i = size - 1; i >= 0; i--) {
+            int row = i * FIELDS;
+            if (rows[row + SESSION] == sessionId && rows[row + SEQUENCE] == sequence) {
+                byte[] data = rowData[i];
                 return new ProposalResult(
-                        cached.index, cached.term, cached.value, cached.data == null ? null : cached.data.clone());
+                        rows[row + INDEX], rows[row + TERM], rows[row + VALUE], data == null ? null : data.clone());
             }
         }
         return null;

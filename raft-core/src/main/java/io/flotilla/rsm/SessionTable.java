@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import org.agrona.collections.Long2ObjectHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated deduplication state of a group's client sessions. It is a pure function of the log. Owned by the thread
@@ -78,6 +79,9 @@ public final class SessionTable {
 
     private final Long2ObjectHashMap<Session> sessions = new Long2ObjectHashMap<>();
 
+    /** The result of the last lookup, because consecutive entries mostly belong to one session. */
+    private @Nullable Session recent;
+
     /** @throws IllegalArgumentException if {@code encoded} does not consist of whole sessions */
     public SessionTable(byte[] encoded) {
         if (encoded.length % SESSION_BYTES != 0) {
@@ -120,8 +124,7 @@ public final class SessionTable {
         byte operation = SessionEntry.operation(bytes, offset, length);
         if (operation == SessionEntry.OPEN) {
             if (sessions.size() >= Limits.MAX_SESSIONS) {
-                sessions.remove(
-                        Collections.min(sessions.values(), Comparator.comparingLong(each -> each.lastUsedIndex)).id);
+                remove(Collections.min(sessions.values(), Comparator.comparingLong(each -> each.lastUsedIndex)).id);
             }
             sessions.put(index, new Session(index, SessionEntry.token(bytes, offset), index));
             return Verdict.CONTROL;
@@ -129,12 +132,12 @@ public final class SessionTable {
         if (operation != SessionEntry.COMMAND && operation != SessionEntry.CLOSE) {
             return Verdict.EXPIRED;
         }
-        Session session = sessions.get(SessionEntry.sessionId(bytes, offset));
+        Session session = find(SessionEntry.sessionId(bytes, offset));
         if (session == null || session.token != SessionEntry.token(bytes, offset)) {
             return operation == SessionEntry.CLOSE ? Verdict.CONTROL : Verdict.EXPIRED;
         }
         if (operation == SessionEntry.CLOSE) {
-            sessions.remove(session.id);
+            remove(session.id);
             return Verdict.CONTROL;
         }
         session.lastUsedIndex = index;
@@ -143,7 +146,19 @@ public final class SessionTable {
 
     /** Whether the client may still ask for the result of this command. */
     boolean isNeeded(long sessionId, long sequence) {
-        Session session = sessions.get(sessionId);
+        Session session = find(sessionId);
         return session != null && sequence >= session.lowestNeeded;
+    }
+
+    private @Nullable Session find(long sessionId) {
+        if (recent == null || recent.id != sessionId) {
+            recent = sessions.get(sessionId);
+        }
+        return recent;
+    }
+
+    private void remove(long sessionId) {
+        sessions.remove(sessionId);
+        recent = null;
     }
 }

@@ -1,0 +1,70 @@
+package io.flotilla.rsm;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.flotilla.ProposalResult;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.rsm.SessionTable.Verdict;
+import org.junit.jupiter.api.Test;
+
+class SessionResultsTest {
+    private final SessionTable table = new SessionTable(new byte[0]);
+    private final SessionResults results = new SessionResults(table);
+    private long index;
+
+    @Test
+    void keepsUnconfirmedResultsWhileAnotherSessionMovesOn() {
+        long slow = open();
+        long fast = open();
+        for (int sequence = 1; sequence <= 500; sequence++) {
+            run(fast, sequence, sequence, new byte[0]);
+            run(slow, sequence, 1, new byte[] {(byte) sequence});
+        }
+        assertNull(results.find(fast, 1));
+        assertNotNull(results.find(fast, 500));
+        for (int sequence = 1; sequence <= 500; sequence++) {
+            ProposalResult result = requireNonNull(results.find(slow, sequence));
+            assertEquals(fast + 2L * sequence, result.index());
+            assertEquals(-sequence, result.value());
+            assertArrayEquals(new byte[] {(byte) sequence}, result.data());
+        }
+    }
+
+    @Test
+    void dropsTheOldestResultsAtItsSizeLimit() {
+        long session = open();
+        for (int sequence = 1; sequence <= 100; sequence++) {
+            run(session, sequence, 1, new byte[100_000]);
+        }
+        assertNull(results.find(session, 50));
+        assertNotNull(results.find(session, 90));
+    }
+
+    @Test
+    void closedSessionRunsNoMoreCommands() {
+        long session = open();
+        run(session, 1, 1, new byte[0]);
+        apply(SessionEntry.CLOSE, session, 0, 0);
+        assertEquals(Verdict.EXPIRED, apply(SessionEntry.COMMAND, session, 2, 2));
+    }
+
+    private long open() {
+        apply(SessionEntry.OPEN, 0, 0, 0);
+        return index;
+    }
+
+    private void run(long session, long sequence, long lowestNeeded, byte[] result) {
+        assertEquals(Verdict.RUN, apply(SessionEntry.COMMAND, session, sequence, lowestNeeded));
+        results.add(session, sequence, index, 1, -sequence, result);
+    }
+
+    private Verdict apply(byte operation, long session, long sequence, long lowestNeeded) {
+        byte[] entry = SessionEntry.encode(operation, session, 7, new byte[0]);
+        SessionEntry.putSequence(entry, sequence, lowestNeeded);
+        return table.apply(++index, entry, 0, entry.length);
+    }
+}
