@@ -2,6 +2,7 @@ package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.hibernation.Hibernation;
 import io.flotilla.engine.lifecycle.BootstrapConflicts;
 import io.flotilla.engine.lifecycle.DeferredRequests;
@@ -108,11 +109,11 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     StepWorker(int number, EngineContext context) {
         this.number = number;
         this.context = context;
-        this.timers = new Timers(context.config(), context.clock().nanoTime());
+        EngineConfig config = context.config();
+        this.timers = new Timers(config, context.clock().nanoTime());
         this.groups = new ActiveReplicas(timers);
         this.outbound = new Outbound(context.transport());
-        this.userCode = new CallbackExecutor(
-                context.completions(), context.applyPool(), context.config().applyWithStep());
+        this.userCode = new CallbackExecutor(context.completions(), context.applyPool(), config.applyWithStep());
         PendingForwards forwards = new PendingForwards(number, context.random().nextLong());
         this.uploads = new SnapshotSender(context.transfers(), inbox, timers, groups);
         this.forwarding = new RequestForwarder(
@@ -144,8 +145,8 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 deletion,
                 uploads,
                 this::holdBack);
-        Lifecycle.Host host = new Lifecycle.Host(
-                context.config(), context.random(), context.pins(), context.transfers(), context.events());
+        Lifecycle.Host host =
+                new Lifecycle.Host(config, context.random(), context.pins(), context.transfers(), context.events());
         this.lifecycle = new Lifecycle(host, timers, groups, writes, services, saves, counters, this::place);
         this.downloads =
                 new SnapshotFetcher(context.transfers(), inbox, timers, groups, forwarding, lifecycle.installs());
@@ -163,13 +164,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         BootstrapConflicts others = new BootstrapConflicts(groups, lifecycle, timers, outbound);
         this.orphans = new RemovalProbe(context.transport(), groups, outbound, timers.nowNs());
         this.hibernation = new Hibernation(
-                context.config().hibernation(),
-                number,
-                context.random().nextLong(),
-                groups,
-                timers,
-                outbound,
-                context.pins());
+                config.hibernation(), number, context.random().nextLong(), groups, timers, outbound, context.pins());
         groups.setPolicy(hibernation);
         this.frames = new FrameDelivery(groups, forwarding, lifecycle, downloads, deletion, others, hibernation);
         this.peerEvents = new PeerEvents(number, context.pins(), outbound, elsewhere, orphans, frames);
