@@ -19,13 +19,13 @@ serve() {
   servers+=($!)
 }
 
-# await_servers: waits until every server that was started listens, and sets addresses to where.
+# await_servers: waits up to 120 s until all started servers are listening, and sets $addresses.
 await_servers() {
-  local i address
+  local i address deadline=$((SECONDS + 120))
   addresses=()
   for i in "${!servers[@]}"; do
-    until address=$(sed -n 's/.*: listens on \([0-9.:]*\)$/\1/p' "$data/server$i.log") && [ -n "$address" ]; do
-      if ! kill -0 "${servers[$i]}" 2>/dev/null; then
+    until address=$(sed -n 's/.*: listening on \([0-9.:]*\)$/\1/p' "$data/server$i.log") && [ -n "$address" ]; do
+      if ! kill -0 "${servers[$i]}" 2>/dev/null || [ $SECONDS -ge $deadline ]; then
         echo "a server did not start:" >&2
         tail -n 5 "$data/server$i.log" >&2
         exit 1
