@@ -19,8 +19,8 @@ final class FileExtender implements AutoCloseable {
     /** Zeros written at a time: what one commit in many has to flush beside its own pages. */
     static final int STEP_BYTES = 1 << 20;
 
-    /** From this size on a transaction gets no zeros. */
-    static final int LARGE_BYTES = 256 << 10;
+    /** A transaction that is too large for the write-ahead log gets no zeros. */
+    static final int LARGE_BYTES = 128 << 10;
 
     private final UninterruptibleFile file;
     private final FileStore disk;
