@@ -1,6 +1,7 @@
 package io.flotilla.model;
 
 import java.nio.ByteOrder;
+import java.util.List;
 import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -52,14 +53,38 @@ public final class EntryBlockBuilder {
 
     /** A block of one entry. */
     public static EntryBlock single(byte kind, byte[] payload, long index, long term, long groupUid) {
-        EntryBlockBuilder builder = new EntryBlockBuilder();
-        builder.add(kind, payload);
-        return builder.build(index, term, groupUid);
+        return of(kind, List.of(payload), index, term, groupUid);
+    }
+
+    /** A block of one or more entries of the same kind. Copies each payload once. */
+    public static EntryBlock of(byte kind, List<byte[]> payloads, long firstIndex, long term, long groupUid) {
+        int length = EntryBlock.HEADER_LENGTH;
+        for (int i = 0; i < payloads.size(); i++) {
+            length += EntryBlock.ENTRY_HEADER_LENGTH + payloads.get(i).length;
+        }
+        byte[] bytes = new byte[length];
+        UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+        int at = EntryBlock.HEADER_LENGTH;
+        for (int i = 0; i < payloads.size(); i++) {
+            byte[] payload = payloads.get(i);
+            buffer.putInt(at, payload.length, LE);
+            bytes[at + EntryBlock.ENTRY_KIND_OFFSET] = kind;
+            at += EntryBlock.ENTRY_HEADER_LENGTH;
+            System.arraycopy(payload, 0, bytes, at, payload.length);
+            at += payload.length;
+        }
+        return withHeader(bytes, firstIndex, payloads.size(), term, groupUid);
     }
 
     /** Copies encoded entries into a new array, after a new header. */
     static EntryBlock seal(byte[] entries, int from, int size, long firstIndex, int count, long term, long groupUid) {
         byte[] bytes = new byte[EntryBlock.HEADER_LENGTH + size];
+        System.arraycopy(entries, from, bytes, EntryBlock.HEADER_LENGTH, size);
+        return withHeader(bytes, firstIndex, count, term, groupUid);
+    }
+
+    private static EntryBlock withHeader(byte[] bytes, long firstIndex, int count, long term, long groupUid) {
+        int size = bytes.length - EntryBlock.HEADER_LENGTH;
         UnsafeBuffer buffer = new UnsafeBuffer(bytes);
         buffer.putByte(EntryBlock.VERSION_OFFSET, (byte) EntryBlock.VERSION);
         buffer.putInt(EntryBlock.LENGTH_OFFSET, bytes.length, LE);
@@ -67,7 +92,7 @@ public final class EntryBlockBuilder {
         buffer.putInt(EntryBlock.ENTRY_COUNT_OFFSET, count, LE);
         buffer.putLong(EntryBlock.FIRST_INDEX_OFFSET, firstIndex, LE);
         buffer.putLong(EntryBlock.TERM_OFFSET, term, LE);
-        System.arraycopy(entries, from, bytes, EntryBlock.HEADER_LENGTH, size);
+
         buffer.putInt(EntryBlock.CRC_OFFSET, EntryBlock.checksum(bytes, 0, bytes.length, groupUid), LE);
         return new EntryBlock(bytes, 0, bytes.length, count, firstIndex, term);
     }

@@ -63,7 +63,8 @@ public final class TermRuns {
         if (index < start || index > lastIndex) {
             return -1;
         }
-        return term(runOf(index));
+        // The ends are asked for with every write, and need no look at the array.
+        return index == start ? startTerm : index == lastIndex ? lastTerm : term(runOf(index));
     }
 
     /** The largest index at or below {@code index} whose term is at most {@code term}; never below {@code firstIndex - 1}. */

@@ -17,7 +17,7 @@ import java.util.List;
  * a prefix. Idle blocks are kept only for members slightly behind.
  */
 final class InMemoryLog {
-    private static final int INITIAL_BLOCKS = 4;
+    private static final int INITIAL_BLOCKS = 2;
 
     private final long groupUid;
     private EntryBlock[] blocks = new EntryBlock[INITIAL_BLOCKS];

@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /** The window of one member: Replicate messages sent and not acknowledged, oldest first. Grows to its limit only when used. */
 final class Inflights {
-    private static final int INITIAL = 4;
+    private static final int INITIAL = 2;
 
     private final int maxMessages;
     private final long maxBytes;

@@ -33,6 +33,12 @@ final class PendingProposals {
         return waiting.isEmpty() && appended.isEmpty();
     }
 
+    /** Whether the only proposals are one appended batch that is not late. Refreshes the latency estimate. */
+    boolean isOnSchedule(long nowNs, long protocolNowNs) {
+        doneAtNs = nowNs + expectedNs(protocolNowNs);
+        return waiting.isEmpty() && appended.size() == 1 && !appended.getFirst().hasLate(nowNs);
+    }
+
     /** True if a proposal waits that can be done in time. With nothing under way nobody knows how long that takes. */
     boolean isWorthAppending() {
         Proposal first = waiting.peekFirst();

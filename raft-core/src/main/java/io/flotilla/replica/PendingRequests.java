@@ -77,8 +77,16 @@ final class PendingRequests {
     }
 
     boolean isEmpty() {
-        return proposals.isEmpty()
-                && reads.isEmpty()
+        return proposals.isEmpty() && hasOnlyProposals();
+    }
+
+    /** Whether all callers wait for appended proposals that are not late. Those need no deadline check. */
+    boolean isOnSchedule(long nowNs, long protocolNowNs) {
+        return proposals.isOnSchedule(nowNs, protocolNowNs) && hasOnlyProposals();
+    }
+
+    private boolean hasOnlyProposals() {
+        return reads.isEmpty()
                 && indexedReads.count() == 0
                 && lookups.isEmpty()
                 && !feed.hasCallers()

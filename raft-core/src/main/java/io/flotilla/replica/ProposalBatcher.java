@@ -23,7 +23,7 @@ public final class ProposalBatcher {
     /** What a proposal costs beside its payload: its objects. Bounds the number of tiny proposals. */
     private static final int PROPOSAL_OVERHEAD_BYTES = 64;
 
-    private final EntryBlockBuilder builder = new EntryBlockBuilder();
+    private final ArrayList<byte[]> payloads = new ArrayList<>();
     private final ArrayList<Proposal> batched = new ArrayList<>();
 
     /** What a proposal counts against its group's limit, in bytes. */
@@ -41,7 +41,9 @@ public final class ProposalBatcher {
         ArrayDeque<Proposal> waiting = pending.waiting();
         while (pending.isWorthAppending() && raft.canPropose() && raft.uncommittedBlocks() < MAX_UNCOMMITTED_BLOCKS) {
             ProposalBatch batch = batchBlock(raft, waiting, nowNs);
-            EntryBlock block = builder.build(batch.firstIndex(), batch.term(), groupUid);
+            EntryBlock block = EntryBlockBuilder.of(
+                    batch.proposal(0).kind(), payloads, batch.firstIndex(), batch.term(), groupUid);
+            payloads.clear();
             pending.onAppended(batch);
             batch.setMeasuredNs(metrics.now());
             metrics.record(
@@ -55,18 +57,20 @@ public final class ProposalBatcher {
     private ProposalBatch batchBlock(RaftNode raft, ArrayDeque<Proposal> waiting, long nowNs) {
         long earliest = Long.MAX_VALUE;
         long bytes = 0;
+        int length = EntryBlock.HEADER_LENGTH;
         batched.clear();
         while (true) {
             Proposal proposal = waiting.peekFirst();
             if (proposal == null
                     || (!batched.isEmpty() && proposal.kind() != batched.get(0).kind())
                     || (!batched.isEmpty()
-                            && builder.length() + proposal.payload().length + EntryBlock.ENTRY_HEADER_LENGTH
+                            && length + proposal.payload().length + EntryBlock.ENTRY_HEADER_LENGTH
                                     > Limits.MAX_BLOCK_BYTES)) {
                 break;
             }
             waiting.removeFirst();
-            builder.add(proposal.kind(), proposal.payload());
+            payloads.add(proposal.payload());
+            length += EntryBlock.ENTRY_HEADER_LENGTH + proposal.payload().length;
             batched.add(proposal);
             bytes += weight(proposal);
             earliest = Math.min(earliest, proposal.deadlineNs());

@@ -414,6 +414,11 @@ public final class Replica extends Scheduled {
         return (requests != null && !requests.isEmpty()) || snapshots.hasCallers();
     }
 
+    /** Whether callers wait, but {@link #checkDeadlines} would have nothing to do. */
+    public boolean isOnSchedule(long nowNs, long protocolNowNs) {
+        return requests != null && requests.isOnSchedule(nowNs, protocolNowNs) && !snapshots.hasCallers();
+    }
+
     /** Reads that count against what may wait here. */
     public int waitingReads() {
         return requests().waitingReads();

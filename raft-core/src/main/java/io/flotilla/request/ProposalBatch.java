@@ -64,9 +64,14 @@ public final class ProposalBatch {
         return appendedNs;
     }
 
+    /** Whether the deadline of some proposal has passed. */
+    public boolean hasLate(long nowNs) {
+        return earliestDeadlineNs - nowNs <= 0;
+    }
+
     /** Adds the proposals whose deadline has passed and that are not done. */
     public void collectLate(long nowNs, List<Proposal> into) {
-        if (earliestDeadlineNs - nowNs > 0) {
+        if (!hasLate(nowNs)) {
             return;
         }
         for (Proposal proposal : proposals) {

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * admitted when another has finished, so the rate follows the speed of the hosts. Owned by the worker.
  */
 final class ElectionPacer {
-    private static final int MAX_ADMITTED = 1024;
+    private static final int MAX_ADMITTED = 256;
 
     private record Admitted(Replica replica, boolean election, long untilNs) {
         boolean isOver(long nowNs) {

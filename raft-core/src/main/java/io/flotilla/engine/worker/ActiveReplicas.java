@@ -261,6 +261,9 @@ public final class ActiveReplicas {
     public void checkDeadlines(long nowNs) {
         for (int i = 0; i < pending.size(); i++) {
             Replica replica = pending.get(i);
+            if (replica.isOnSchedule(nowNs, timers.protocolNowNs())) {
+                continue;
+            }
             if (!replica.sleep().isAwake()) {
                 replica.checkDeadlines(nowNs, timers.protocolNowNs()); // only callers of ready() wait here
                 continue;
