@@ -3,6 +3,9 @@
 export LC_ALL=C.UTF-8
 use_example ondisk "the on-disk examples"
 program=("$java" "${flags[@]}" -Xmx512m -XX:+UseSerialGC -cp "$classpath")
+# On few processors the optimizing compiler costs several JVMs more than it saves them.
+[ "$(getconf _NPROCESSORS_ONLN)" -gt 3 ] || program+=(-XX:TieredStopAtLevel=1)
+program+=(-Dio.netty.leakDetection.level=disabled)
 package=io.flotilla.example.ondisk
 servers=()
 

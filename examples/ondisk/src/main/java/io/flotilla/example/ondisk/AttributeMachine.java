@@ -40,6 +40,16 @@ public final class AttributeMachine implements OnDiskStateMachine<DiskMap.Snapsh
     }
 
     @Override
+    public boolean updateMayBlock() {
+        return attributes.isNearlyFull();
+    }
+
+    @Override
+    public boolean lookupMayBlock(Object query) {
+        return true;
+    }
+
+    @Override
     public void update(CommandBatch batch) {
         while (batch.next()) {
             try {

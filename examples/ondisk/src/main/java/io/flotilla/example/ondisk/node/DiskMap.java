@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
@@ -71,7 +72,7 @@ public final class DiskMap implements AutoCloseable {
     /** What is not written yet; empty for a key that was removed. */
     private final Map<ByteBuffer, Optional<byte[]>> pending = new ConcurrentHashMap<>();
 
-    private long pendingBytes;
+    private final AtomicLong pendingBytes = new AtomicLong();
     private long appliedIndex;
     private long writtenIndex;
 
@@ -136,6 +137,11 @@ public final class DiskMap implements AutoCloseable {
         return appliedIndex;
     }
 
+    /** Whether enough is pending that {@link #applied} may soon write to disk. Any thread. */
+    public boolean isNearlyFull() {
+        return pendingBytes.get() > MAX_PENDING_BYTES / 2;
+    }
+
     /** What is stored under a key, or null. @throws IllegalStateException when the map is closed */
     public byte @Nullable [] get(byte[] key) {
         requireKey(key);
@@ -170,13 +176,13 @@ public final class DiskMap implements AutoCloseable {
     private void change(byte[] key, Optional<byte[]> value) {
         requireKey(key);
         pending.put(ByteBuffer.wrap(key), value);
-        pendingBytes += key.length + value.map(bytes -> bytes.length).orElse(0);
+        pendingBytes.addAndGet(key.length + value.map(bytes -> bytes.length).orElse(0));
     }
 
     /** Says that every change of the commands up to {@code index} has been made. */
     public void applied(long index) {
         appliedIndex = index;
-        if (pendingBytes > MAX_PENDING_BYTES) {
+        if (pendingBytes.get() > MAX_PENDING_BYTES) {
             try {
                 sync();
             } catch (StorageFullException e) {
@@ -204,7 +210,7 @@ public final class DiskMap implements AutoCloseable {
             throw e;
         }
         writtenIndex = appliedIndex;
-        pendingBytes = 0;
+        pendingBytes.set(0);
         pending.clear(); // after the commit: a reader finds every value in one place at least
     }
 
@@ -266,7 +272,7 @@ public final class DiskMap implements AutoCloseable {
         }
         appliedIndex = index;
         writtenIndex = index;
-        pendingBytes = 0;
+        pendingBytes.set(0);
         pending.clear();
     }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.logdb.LmdbLogDb;
@@ -104,6 +105,7 @@ public final class DiskNode implements AutoCloseable {
                         settings.deployment(), name, settings.directory().resolve(name), LmdbLogDb.factory(), transport)
                 .listenAddress(addresses.getOrDefault(name, ""))
                 .addresses(addresses)
+                .engine(EngineConfig.forThisMachine().withApplyWithStep(true)) // the state machines declare what blocks
                 .build());
         try {
             for (long group : settings.groups()) {

@@ -43,6 +43,17 @@ final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
         return counters.appliedIndex();
     }
 
+    /** An update reads the previous count, which may be on disk. */
+    @Override
+    public boolean updateMayBlock() {
+        return true;
+    }
+
+    @Override
+    public boolean lookupMayBlock(Object query) {
+        return true;
+    }
+
     /**
      * Applies commands. Every replica must come to the same state and the same results, so they may depend on nothing but the commands. A command that
      * makes no sense is in the log all the same: it gets a result that says so. An exception would end this replica's part in its group.
