@@ -75,7 +75,7 @@ public final class Hibernation implements SleepPolicy {
     public void onHeartbeat(Replica leader) {
         SleepState state = leader.sleep();
         Offer offer = offers.remove(leader.key().groupId());
-        if (!enabled || !(hasRested(leader) || (!state.used && groups.count() > CROWD))) {
+        if (!enabled || !(hasRested(leader) || (!state.used && (groups.count() > CROWD || pacer.hasBacklog())))) {
             return;
         }
         List<Long> partners = partnersOf(leader);
