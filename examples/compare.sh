@@ -1,14 +1,16 @@
 #!/usr/bin/env bash
-# compare.sh --peers=DIR [--rows=a,b] [--runs=3] [--systems=flotilla,jraft,pebble,tan,etcd] [--results=DIR]
+# compare.sh --peers=DIR [--rows=a,b] [--runs=3] [--systems=default,flotilla,jraft,pebble,tan,etcd] [--results=DIR]
 #   Runs Flotilla and other Raft systems in turn and writes one JSON line per run to examples/benchmark/results/ROW.jsonl.
 #   Then updates the table in examples/benchmark/SPEED.md, or prints it if --results is given.
-#   examples/benchmark/rows.txt defines the rows and their targets; all rows run by default.
+#   examples/benchmark/rows.txt defines the rows; all run by default. "default" is Flotilla with default settings,
+#   "flotilla" with the state machine on the protocol thread.
 # compare.sh --table
-#   Regenerates the table from existing results.
+#   Regenerates the table and the chart from existing results.
 #
 # --peers is a writable copy of the other systems' drivers (run.sh, dragonboat.sh, kvload.sh) on the disk under test.
 # Systems that cannot be built are skipped and listed at the end. WARMUP (20) and SECONDS_MEASURED (10) set the length of
-# a run in seconds. HEAP (4g) is Flotilla's heap size, PEER_HEAP (6g) that of SOFAJRaft.
+# a run in seconds. HEAP (4g) is Flotilla's heap size, PEER_HEAP (6g) that of SOFAJRaft. NATIVE_WARMUP (WARMUP) applies to
+# dragonboat and the key-value rows, which run no optimizing JIT compiler.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 . "$here/common.sh"
@@ -18,15 +20,16 @@ rows_file=$module/rows.txt
 peers=
 rows=all
 runs=3
-systems=flotilla,jraft,pebble,tan,etcd
+systems=default,flotilla,jraft,pebble,tan,etcd
 results=$module/results
 table_only=false
 warmup=${WARMUP:-20}
 seconds=${SECONDS_MEASURED:-10}
+native_warmup=${NATIVE_WARMUP:-$warmup}
 skipped=()
 
 usage() {
-  sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '2,13s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
@@ -63,7 +66,7 @@ unfit() {
     kv-*:* | *:etcd) echo "$other_kind"; return ;; # a library and a key-value store have no row in common
   esac
   case $system in
-    flotilla) ;;
+    flotilla | default) ;;
     jraft)
       [ -x "$peers/run.sh" ] || { echo "no run.sh in the peers' directory"; return; }
       [ "$workload" != idle ] || echo "cannot start 1,000 groups on a machine of this size" ;;
@@ -76,7 +79,7 @@ unfit() {
 }
 
 # Idle groups are looked at after a while in all systems: what is measured then is rest, and not its beginning.
-idle_warmup=40
+idle_warmup=$warmup
 
 # True once a node answers at $1; false after a minute.
 answers() {
@@ -90,7 +93,7 @@ answers() {
 
 # Three nodes of a key-value store under the load of kvload.sh: puts, puts from the first second on, or reads of what was put before.
 run_kv() {
-  local system=$1 op=${2#kv-} data=$module/target/kv from=$warmup for=$seconds addresses members n pids=()
+  local system=$1 op=${2#kv-} data=$module/target/kv from=$native_warmup for=$seconds addresses members n pids=()
   rm -rf "$data"
   mkdir -p "$data"
   if [ "$system" = etcd ]; then
@@ -128,8 +131,11 @@ run_flotilla() {
   fi
   local settings=(--warmup="$warmup")
   [ "$1" != idle ] || settings=(--warmup="$idle_warmup")
-  HEAP=${HEAP:-4g} "$here/benchmark.sh" "$1" --groups="$2" --payload="$3" --window="$4" --seconds="$seconds" "${settings[@]}"
+  HEAP=${HEAP:-4g} JOPTS="-XX:+UseTransparentHugePages ${JOPTS:-}" \
+    "$here/benchmark.sh" "$1" --groups="$2" --payload="$3" --window="$4" --seconds="$seconds" "${settings[@]}" "${@:5}"
 }
+
+run_default() { run_flotilla "$@" --apply-with-step=false --apply-workers=2 --machine=memory; }
 
 # Settings as in the peers' README: fewer send threads for two cores, a smaller memtable for larger payloads.
 run_jraft() {
@@ -144,7 +150,7 @@ run_jraft() {
 run_dragonboat() {
   local store=$1
   shift
-  local settings=(--workers 4 --shards 4 --driver ring --store "$store" --logdb default --warmup "$warmup")
+  local settings=(--workers 4 --shards 4 --driver ring --store "$store" --logdb default --warmup "$native_warmup")
   [ "$1" != idle ] || settings=(--workers 4 --shards 4 --store "$store" --logdb tiny --rtt 50 --election 20 --heartbeat 2 --warmup "$idle_warmup")
   (cd "$peers" && ./dragonboat.sh --mode "$1" --groups "$2" --payload "$3" --window "$4" --seconds "$seconds" "${settings[@]}")
 }
@@ -155,6 +161,7 @@ run_tan() { run_dragonboat tan "$@"; }
 label() {
   case $1 in
     jraft) echo sofa-jraft ;;
+    default) echo flotilla-default ;;
     pebble | tan) echo "dragonboat-$1" ;;
     *) echo "$1" ;;
   esac
@@ -172,7 +179,7 @@ measure() {
     skipped+=("$row run $run of $system: no result")
     return 0
   fi
-  [ "$system" != flotilla ] || line=${line/'"system":"flotilla",'/}
+  line=${line/'"system":"flotilla",'/}
   printf '{"row":"%s","run":%s,"system":"%s",%s\n' "$row" "$run" "$(label "$system")" "${line#\{}"
 }
 
@@ -212,7 +219,7 @@ mkdir -p "$results"
 if ! $table_only; then
   if [ -n "$peers" ]; then
     peers=$(cd "$peers" && pwd)
-  elif [ "$systems" != flotilla ]; then
+  elif [[ ! $systems =~ ^((flotilla|default),?)+$ ]]; then
     say "the other systems' drivers are missing: pass --peers=DIR, or --systems=flotilla to run without them"
     exit 2
   fi

@@ -2,7 +2,7 @@ package io.flotilla.example.benchmark;
 
 import java.util.Locale;
 
-/** A figure of a run that a bar can be set for. */
+/** A figure of a run that the table can show. */
 enum Metric {
     OPS("ops", "ops_per_s", "ops/s", true, Unit.COUNT),
     P50("p50", "p50_us", "p50", false, Unit.MICROS),

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalDouble;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeSet;
 
 /**
@@ -21,29 +22,29 @@ public final class ResultTable {
 
     /** See the class. */
     public static void main(String[] arguments) throws IOException {
-        String table = render(Row.parse(Files.readAllLines(Path.of(arguments[0]))), Path.of(arguments[1]));
+        List<Row> rows = Row.parse(Files.readAllLines(Path.of(arguments[0])));
+        Path results = Path.of(arguments[1]);
+        String table = render(rows, results);
         if (arguments.length > 2) {
             Path page = Path.of(arguments[2]);
             Files.writeString(page, replaceIn(Files.readString(page), table));
+            Files.writeString(page.resolveSibling(ResultChart.FILE), ResultChart.render(rows, results));
         } else {
             System.out.print(table);
         }
     }
 
-    /** The table in Markdown, a line per bar of every row, and below it the machines that it was measured on. */
+    /** The table in Markdown, a line per figure of every measured row, and below it the machines that it was measured on. */
     static String render(List<Row> rows, Path results) throws IOException {
-        StringBuilder out = new StringBuilder("| Workload | Figure | Flotilla | Best peer | Ratio | Bar | |\n")
-                .append("| --- | --- | ---: | ---: | ---: | --- | --- |\n");
+        StringBuilder out = new StringBuilder(
+                        "| Workload | Figure | Default | Tuned | Best peer | Default ÷ peer | Tuned ÷ peer |\n")
+                .append("| --- | --- | ---: | ---: | ---: | ---: | ---: |\n");
         Set<String> machines = new TreeSet<>();
         for (Row row : rows) {
-            Path file = results.resolve(row.id() + ".jsonl");
-            RowResults found = new RowResults(
-                    Files.exists(file)
-                            ? Files.readAllLines(file).stream()
-                                    .map(RunLine::new)
-                                    .toList()
-                            : List.of());
-            append(out, row, found);
+            RowResults found = RowResults.read(results, row);
+            if (!found.runs().isEmpty()) {
+                append(out, row, found);
+            }
             machines.addAll(found.machines());
         }
         machines.forEach(machine -> out.append('\n').append(machine).append('\n'));
@@ -62,39 +63,19 @@ public final class ResultTable {
     }
 
     private static void append(StringBuilder out, Row row, RowResults found) {
-        String title = row.title() + (found.validRuns() == 0 ? "" : " (" + found.validRuns() + " runs)");
-        for (Bar bar : row.bars()) {
-            OptionalDouble ours = found.median(RowResults.OURS, bar.metric());
-            RowResults.Figure peer = found.bestPeer(bar.metric());
-            double ratio = ours.isPresent() && peer != null ? ours.getAsDouble() / peer.value() : Double.NaN;
-            out.append("| ")
-                    .append(title)
-                    .append(" | ")
-                    .append(bar.metric().title())
-                    .append(" | ")
-                    .append(ours.isPresent() ? bar.metric().format(ours.getAsDouble()) : "not measured")
-                    .append(" | ")
-                    .append(peer == null ? "–" : bar.metric().format(peer.value()) + " (" + peer.system() + ")")
-                    .append(" | ")
-                    .append(Double.isNaN(ratio) ? "–" : times(ratio))
-                    .append(" | ")
-                    .append(bar.words())
-                    .append(" | ")
-                    .append(verdict(bar, ours, ratio, found.invalidRuns()))
-                    .append(" |\n");
+        String title = row.title() + (found.invalidRuns() == 0 ? "" : " (**" + found.invalidRuns() + " runs failed**)");
+        for (Metric metric : row.metrics()) {
+            List<OptionalDouble> ours =
+                    List.of(found.median(RowResults.DEFAULT, metric), found.median(RowResults.OURS, metric));
+            RowResults.Figure peer = found.bestPeer(metric);
+            StringJoiner line = new StringJoiner(" | ", "| ", " |\n").add(title).add(metric.title());
+            ours.forEach(each -> line.add(each.isEmpty() ? "–" : metric.format(each.getAsDouble())));
+            line.add(peer == null ? "–" : metric.format(peer.value()) + " (" + peer.system() + ")");
+            ours.forEach(
+                    each -> line.add(each.isEmpty() || peer == null ? "–" : times(each.getAsDouble() / peer.value())));
+            out.append(line);
             title = "";
         }
-    }
-
-    private static String verdict(Bar bar, OptionalDouble ours, double ratio, long invalidRuns) {
-        if (invalidRuns > 0) {
-            return "**" + invalidRuns + " runs failed**";
-        }
-        double figure = bar.relative() ? ratio : ours.orElse(Double.NaN);
-        if (Double.isNaN(figure)) {
-            return "open";
-        }
-        return bar.isMet(figure) ? "met" : "**missed**";
     }
 
     private static String times(double ratio) {

@@ -1,5 +1,8 @@
 package io.flotilla.example.benchmark;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalDouble;
@@ -13,7 +16,19 @@ import org.jspecify.annotations.Nullable;
  * @param runs in the order in which they were made
  */
 record RowResults(List<RunLine> runs) {
+    /** Flotilla with the state machine on the protocol thread, which is also how the key-value store runs. */
     static final String OURS = "flotilla";
+
+    static final String DEFAULT = "flotilla-default";
+
+    /** Reads the runs of a row; there are none if it has no file. */
+    static RowResults read(Path directory, Row row) throws IOException {
+        Path file = directory.resolve(row.id() + ".jsonl");
+        return new RowResults(
+                Files.exists(file)
+                        ? Files.readAllLines(file).stream().map(RunLine::new).toList()
+                        : List.of());
+    }
 
     /** A figure and whose it is. */
     record Figure(String system, double value) {}
@@ -51,14 +66,7 @@ record RowResults(List<RunLine> runs) {
     /** How many of our runs failed or ended with replicas that differ. */
     long invalidRuns() {
         return runs.stream()
-                .filter(run -> run.system().equals(OURS) && !run.isValid())
-                .count();
-    }
-
-    /** How many valid runs we have. */
-    long validRuns() {
-        return runs.stream()
-                .filter(run -> run.system().equals(OURS) && run.isValid())
+                .filter(run -> run.system().startsWith(OURS) && !run.isValid())
                 .count();
     }
 
@@ -78,6 +86,7 @@ record RowResults(List<RunLine> runs) {
         TreeSet<String> systems = new TreeSet<>();
         runs.forEach(run -> systems.add(run.system()));
         systems.remove(OURS);
+        systems.remove(DEFAULT);
         return systems;
     }
 }

@@ -86,11 +86,11 @@ public final class ScaleBench {
         try (Cluster cluster = open()) {
             start(cluster, 0, BUSY);
             Leaders.spread(cluster, BUSY, TIMEOUT_MS);
-            line.put("writes_per_s_alone", throughput(cluster, 2 * measuredMs));
+            line.put("writes_per_s_alone", throughput(cluster));
             line.put("first_leaders_ms", start(cluster, BUSY, total));
             awaitAsleep(cluster);
             line.put("heap_kb_per_replica", Meter.heapAfterCollection() / 1024.0 / total / Target.REPLICAS);
-            line.put("writes_per_s_beside_idle", throughput(cluster, measuredMs));
+            line.put("writes_per_s_beside_idle", throughput(cluster));
             line.put("asleep_write_p50_us", medianWriteUs(cluster));
             line.put("awake_write_p50_us", medianWriteUs(cluster));
             awaitAsleep(cluster);
@@ -150,10 +150,10 @@ public final class ScaleBench {
         return millisSince(beginNs);
     }
 
-    private long throughput(Cluster cluster, long warmupMs) throws InterruptedException {
+    private long throughput(Cluster cluster) throws InterruptedException {
         try (Load load = new Load(cluster, BUSY, PAYLOAD.length, false)) {
             load.open(WINDOW, 0);
-            Thread.sleep(warmupMs);
+            Thread.sleep(3 * measuredMs); // starting the idle groups deoptimizes the write path
             long beginNs = System.nanoTime();
             load.measure(true);
             Thread.sleep(measuredMs);

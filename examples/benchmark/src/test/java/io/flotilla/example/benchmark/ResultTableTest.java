@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ResultTableTest {
     private static final List<Row> ROWS =
-            Row.parse(List.of("# comment", "", "w | write | 48 | 16 | 1 | writes, W=1 | ops>=6x p50<=0.167x cpu<=0.6"));
+            Row.parse(List.of("# comment", "", "w | write | 48 | 16 | 1 | writes, W=1 | ops p50 cpu"));
 
     @Test
     void medianIsComparedWithTheBestPeer(@TempDir Path results) throws IOException {
@@ -23,18 +23,14 @@ final class ResultTableTest {
                 line("flotilla", 60_000, 900),
                 line("flotilla", 10, 9_000),
                 line("flotilla", 70_000, 1_000),
+                line("flotilla-default", 30_000, 1_800),
                 line("tan", 1_500, 30_000),
                 line("pebble", 5_000, 9_000));
         assertThat(ResultTable.render(ROWS, results))
-                .contains("| writes, W=1 (3 runs) | ops/s | 60,000 | 5,000 (pebble) | 12× | ≥ 6× | met |")
-                .contains("|  | p50 | 1.00 ms | 9.00 ms (pebble) | 0.11× | ≤ 0.167× | met |")
-                .contains("|  | CPU per op | 0.50 µs | 0.50 µs (pebble) | 1.0× | ≤ 0.60 µs | met |");
-    }
-
-    @Test
-    void missedBarIsSaid(@TempDir Path results) throws IOException {
-        write(results, line("flotilla", 29_000, 2_000), line("pebble", 5_000, 9_000));
-        assertThat(ResultTable.render(ROWS, results)).contains("| 5.8× | ≥ 6× | **missed** |");
+                .contains("| writes, W=1 | ops/s | 30,000 | 60,000 | 5,000 (pebble) | 6.0× | 12× |")
+                .contains("|  | p50 | 1.80 ms | 1.00 ms | 9.00 ms (pebble) | 0.20× | 0.11× |");
+        assertThat(ResultChart.render(ROWS, results))
+                .containsSubsequence("width='220'", "30,000/s", "width='440'", "60,000/s", "pebble", "width='37'");
     }
 
     @Test
@@ -47,15 +43,16 @@ final class ResultTableTest {
     }
 
     @Test
-    void rowWithoutRunsIsOpen(@TempDir Path results) throws IOException {
-        assertThat(ResultTable.render(ROWS, results))
-                .contains("| writes, W=1 | ops/s | not measured | – | – | ≥ 6× | open |");
+    void rowWithoutRunsIsLeftOut(@TempDir Path results) throws IOException {
+        assertThat(ResultTable.render(ROWS, results)).doesNotContain("writes");
     }
 
     @Test
     void runWhoseReplicasDifferDoesNotCount(@TempDir Path results) throws IOException {
         write(results, line("flotilla", 1, 1).replace("}", ",\"replicas_agree\":false}"), line("pebble", 5_000, 9_000));
-        assertThat(ResultTable.render(ROWS, results)).contains("not measured").contains("**1 runs failed**");
+        assertThat(ResultTable.render(ROWS, results))
+                .contains("| ops/s | – | – | 5,000")
+                .contains("**1 runs failed**");
     }
 
     @Test
@@ -92,7 +89,7 @@ final class ResultTableTest {
     void committedRowsAreReadable() throws IOException {
         Path rows = Path.of(System.getProperty("project.basedir"), "rows.txt");
         assertThat(Row.parse(Files.readAllLines(rows)))
-                .hasSize(19)
+                .hasSize(21)
                 .extracting(Row::id)
                 .doesNotHaveDuplicates();
     }
