@@ -22,13 +22,14 @@ if [ "${1:-}" = jmh ]; then
   exec "$java" "${flags[@]}" "${extra[@]}" -cp "$classpath" io.flotilla.example.benchmark.jmh.SmallBenchmarks "$@"
 fi
 
-heap=("-Xms${HEAP:-4g}" "-Xmx${HEAP:-4g}" -XX:+UseParallelGC)
+# Without MetaspaceSize, loading classes triggers a full collection of 100 to 200 ms during some runs.
+heap=("-Xms${HEAP:-4g}" "-Xmx${HEAP:-4g}" -XX:+UseParallelGC -XX:MetaspaceSize=128m)
 [ -z "${HEAP:-}" ] || heap+=(-XX:+AlwaysPreTouch)
 main=Benchmark
 case "${1:-}" in
   scale) shift; main=ScaleBench ;;
   save) shift; main=SaveBench ;;
-  # What is outside the heap can be told only when all of the heap has been touched. Collections that make room for classes would hit one measurement and not the other.
-  snapshots) shift; main=SnapshotBench; heap+=(-XX:+AlwaysPreTouch -XX:MetaspaceSize=128m) ;;
+  # What is outside the heap can be told only when all of the heap has been touched.
+  snapshots) shift; main=SnapshotBench; heap+=(-XX:+AlwaysPreTouch) ;;
 esac
 exec "$java" "${heap[@]}" "${flags[@]}" "${extra[@]}" -cp "$classpath" "io.flotilla.example.benchmark.$main" "$@"

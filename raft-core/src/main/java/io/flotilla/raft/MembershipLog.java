@@ -21,15 +21,23 @@ final class MembershipLog {
     /** Ascending by index. An array of one for nearly every group. */
     private List<MembershipEntry> entries;
 
+    /** Of the newest entry. It is read for every message. */
+    private Membership current;
+
     /** @param entries ascending by index, at least one */
     MembershipLog(List<MembershipEntry> entries) {
         Invariants.check(!entries.isEmpty(), "the log has no membership", 0, 0);
-        this.entries = List.copyOf(entries);
+        replace(entries);
+    }
+
+    private void replace(List<MembershipEntry> next) {
+        entries = List.copyOf(next);
+        current = newest().membership();
     }
 
     /** The membership in force. */
     Membership current() {
-        return newest().membership();
+        return current;
     }
 
     /** Index of the entry that made it. */
@@ -46,7 +54,7 @@ final class MembershipLog {
                 currentIndex());
         List<MembershipEntry> more = new ArrayList<>(entries);
         more.add(entry);
-        entries = List.copyOf(more);
+        replace(more);
     }
 
     /** The log is cut from {@code index} on. @return true if that took back a membership */
@@ -57,7 +65,7 @@ final class MembershipLog {
         List<MembershipEntry> kept =
                 entries.stream().filter(entry -> entry.index() < index).toList();
         Invariants.check(!kept.isEmpty(), "log truncation leaves no membership", index, currentIndex());
-        entries = kept;
+        replace(kept);
         return true;
     }
 
@@ -67,7 +75,7 @@ final class MembershipLog {
         if (first == 0) {
             return false;
         }
-        entries = List.copyOf(entries.subList(first, entries.size()));
+        replace(entries.subList(first, entries.size()));
         return true;
     }
 

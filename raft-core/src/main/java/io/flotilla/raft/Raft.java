@@ -49,6 +49,9 @@ final class Raft {
     /** The membership in force, as the quorum arithmetic wants it. */
     private Replicas replicas;
 
+    /** The instance that {@link #replicas} was made for; that may hold an equal one of another group. */
+    private Membership indexed;
+
     /** The newest membership does not have this replica any more. */
     private boolean left;
 
@@ -74,7 +77,8 @@ final class Raft {
         this.update = update;
         this.nowNs = nowNs;
         MembershipLog memberships = new MembershipLog(start.memberships());
-        replicas = new Replicas(memberships.current(), config.key().replicaId());
+        indexed = memberships.current();
+        replicas = Replicas.of(indexed, config.key().replicaId());
         term = start.hardState().term();
         vote = start.hardState().vote();
         durability = new Durability(start.lastWriteId());
@@ -409,10 +413,11 @@ final class Raft {
     /** Entries were appended or cut: the newest membership of the log is in force at once, committed or not (thesis §4.1). */
     @SuppressWarnings("ReferenceEquality") // another object is another membership, and this runs for every block
     void followMembership() {
-        if (replicas.membership() == membership()) {
+        if (indexed == membership()) {
             return;
         }
-        replicas = new Replicas(membership(), selfId());
+        indexed = membership();
+        replicas = Replicas.of(membership(), selfId());
         left = replicas.self() < 0 && selfId() <= membership().highestReplicaId();
         if (role.kind() == RoleKind.FOLLOWER || role.kind() == RoleKind.LEARNER) {
             if (role.kind() != passiveKind()) {

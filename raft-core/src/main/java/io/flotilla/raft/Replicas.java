@@ -2,6 +2,7 @@ package io.flotilla.raft;
 
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
+import io.flotilla.model.SharedValues;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.SortedSet;
@@ -12,6 +13,11 @@ import java.util.TreeSet;
  * positions. Immutable.
  */
 final class Replicas {
+    private record Key(Membership membership, long selfId) {}
+
+    private static final SharedValues<Key, Replicas> SHARED =
+            new SharedValues<>(key -> new Replicas(key.membership, key.selfId));
+
     private final Membership membership;
     /** All members, ascending; those that only the outgoing configuration has included. */
     private final long[] ids;
@@ -24,7 +30,11 @@ final class Replicas {
 
     private final boolean hasWitness;
 
-    Replicas(Membership membership, long selfId) {
+    static Replicas of(Membership membership, long selfId) {
+        return SHARED.get(new Key(membership, selfId));
+    }
+
+    private Replicas(Membership membership, long selfId) {
         this.membership = membership;
         ids = toArray(membership.members().keySet());
         SortedSet<Long> deciding = new TreeSet<>(membership.voters().keySet());

@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.SharedValues;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,8 @@ import java.util.TreeMap;
 final class MemberHosts {
     /** Strangers are the few that came while this replica was away: more are not remembered. */
     private static final int MAX_STRANGERS = 16;
+
+    private static final SharedValues<List<Membership>, MemberHosts> SHARED = new SharedValues<>(MemberHosts::create);
 
     private final long[] ids;
     private final String[] hosts;
@@ -29,14 +32,18 @@ final class MemberHosts {
     }
 
     static MemberHosts of(Membership membership) {
-        return of(List.of(new MembershipEntry(0, 0, membership)));
+        return SHARED.get(List.of(membership));
     }
 
     /** Everyone in any of {@code memberships}: who leaves is told so. */
     static MemberHosts of(List<MembershipEntry> memberships) {
+        return SHARED.get(memberships.stream().map(MembershipEntry::membership).toList());
+    }
+
+    private static MemberHosts create(List<Membership> memberships) {
         SortedMap<Long, Member> all = new TreeMap<>();
-        for (MembershipEntry entry : memberships) {
-            for (Map.Entry<Long, Member> member : entry.membership().members().entrySet()) {
+        for (Membership membership : memberships) {
+            for (Map.Entry<Long, Member> member : membership.members().entrySet()) {
                 if (!member.getValue().hostId().isEmpty()) {
                     all.put(member.getKey(), member.getValue());
                 }

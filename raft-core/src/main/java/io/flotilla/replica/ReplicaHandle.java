@@ -56,6 +56,9 @@ public final class ReplicaHandle {
     private LongConsumer watcher = groupId -> {};
 
     private volatile boolean destroyed;
+    /** Repeats part of {@link #status}, because every request reads it. */
+    private volatile boolean removed;
+
     private volatile StoredRecord.@Nullable SessionsRecord sessions;
     private volatile @Nullable MembershipEntry committedMembership;
 
@@ -225,7 +228,7 @@ public final class ReplicaHandle {
 
     /** True if the group has removed the replica. */
     public boolean isRemoved() {
-        return status.isRemoved();
+        return removed;
     }
 
     void publishDestruction() {
@@ -271,6 +274,7 @@ public final class ReplicaHandle {
     public void publishRole(String role, String words) {
         ReplicaStatus now = status;
         if (!now.words().equals(words) || !now.role().equals(role)) {
+            removed = role.equals(ReplicaStatus.REMOVED);
             status = now.withRole(role, words);
             changed();
         }
