@@ -250,8 +250,8 @@
           <doctitle>Flotilla</doctitle>
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
           <!-- Internal packages. -->
-          <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
-          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,kv,ledger,ondisk,benchmark,chaos,compatibility</skippedModules>
+          <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.host.*:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
+          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,client,kv,ledger,ondisk,benchmark,chaos,compatibility</skippedModules>
         </configuration>
         <executions><execution><id>javadoc</id><phase>verify</phase><goals><goal>jar</goal></goals></execution></executions>
       </plugin>

@@ -255,4 +255,16 @@ public abstract sealed class FlotillaException extends RuntimeException {
             return firstIndex;
         }
     }
+
+    /** An update of the placement configuration named a version that is not the current one. */
+    public static final class ConfigChanged extends FlotillaException {
+        public ConfigChanged(long expected, long actual) {
+            super(
+                    Outcome.NOT_APPLIED,
+                    "the configuration has version " + actual + ", not " + expected
+                            + "; read it again and repeat the change",
+                    null,
+                    false);
+        }
+    }
 }

@@ -10,6 +10,7 @@ import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.model.MembershipEntry;
+import io.flotilla.placement.Placement;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.ReadRequest;
@@ -170,7 +171,7 @@ public final class NodeHost implements AutoCloseable {
      * Performs a linearizable read (ReadIndex, Raft thesis §6.4) on the local replica, in any role.
      *
      * <p>If this host has no full replica, a {@code byte[]} query is sent to the leader, whose state machine must answer
-     * with {@code byte[]} or null; each is limited to {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES}. Any other query
+     * with {@code byte[]} or null; each may have {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES} bytes. Any other query
      * then fails with {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica}.
      *
      * @param query must not be modified until the read completes
@@ -187,6 +188,24 @@ public final class NodeHost implements AutoCloseable {
     /** Returns the calls that list, import, delete and destroy groups and replicas. */
     public Groups groups() {
         return host.groups;
+    }
+
+    /** Returns the calls from this host to another. */
+    public HostCalls calls() {
+        return host.hostCalls;
+    }
+
+    /**
+     * Returns automatic placement of replicas and leaders.
+     *
+     * @throws FlotillaException.InvalidRequest unless {@link NodeHostConfig.Builder#placement} is enabled
+     */
+    public Placement placement() {
+        if (host.placement == null) {
+            throw new FlotillaException.InvalidRequest(
+                    "placement is off; enable it with NodeHostConfig.Builder.placement");
+        }
+        return host.placement;
     }
 
     /**

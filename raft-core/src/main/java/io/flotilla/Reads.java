@@ -35,4 +35,13 @@ public interface Reads {
      * @throws FlotillaException.WitnessReplica if its replica is a witness
      */
     List<LogEntry> log(long groupId, long fromIndex, int maxBytes);
+
+    /**
+     * Performs a linearizable read on the leader, even if this host has a replica. Use it while that replica is still
+     * catching up. The limits for {@code byte[]} queries in {@link NodeHost#read} apply.
+     */
+    CompletableFuture<@Nullable Object> onLeader(long groupId, byte[] query, Duration timeout);
+
+    /** Returns whether this host has an active voter of the group: not one that is joining, installing or disabled. */
+    boolean hasActiveVoter(long groupId);
 }

@@ -10,7 +10,6 @@ import io.flotilla.codec.StoredRecord.RemovedRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.runtime.FileDirectoryGuard;
@@ -19,6 +18,8 @@ import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.host.ReplicaCatalog;
 import io.flotilla.host.ReplicaStarter;
 import io.flotilla.host.SnapshotImport;
+import io.flotilla.host.StoredLog;
+import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
@@ -32,13 +33,18 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.raft.Repair;
+import io.flotilla.snapshot.FileSnapshotStorage;
+import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.spi.DirectoryGuard;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.spi.WriteBatch.RecordWrite;
+import io.flotilla.statemachine.StateMachineKind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -48,6 +54,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -282,6 +289,33 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.SnapshotFailed if the file cannot be copied into the data directory
      */
     public SnapshotInfo importSnapshot(GroupConfig founding, Path file) {
+        return bootstrap(founding, storage -> SnapshotImport.copy(file, storage, config.deployment(), founding, false));
+    }
+
+    /** As {@link #importSnapshot}, from a state that the application supplies, such as one from its own backup. */
+    public SnapshotInfo importState(GroupConfig founding, InitialData data) {
+        return bootstrap(founding, storage -> {
+            SnapshotHeader header = new SnapshotHeader(
+                    founding.groupId(),
+                    data.fingerprint(),
+                    data.index(),
+                    1,
+                    data.index(),
+                    data.kind().code(),
+                    new MembershipEntry(1, 1, founding.foundingMembership()));
+            return SnapshotImport.write(
+                    header,
+                    writer -> {
+                        data.content().writeTo(writer);
+                        return writer.finish();
+                    },
+                    storage,
+                    config.deployment(),
+                    founding);
+        });
+    }
+
+    private SnapshotInfo bootstrap(GroupConfig founding, Function<SnapshotStorage, SnapshotImport> source) {
         requireOpen();
         long groupId = founding.groupId();
         Map<Long, String> founders = founding.founders();
@@ -292,8 +326,7 @@ public final class StoppedHost implements AutoCloseable {
         }
         ReplicaStarter.requireValidHosts(founding);
         requireNone(groupId, founding.replicaId());
-        SnapshotImport imported =
-                SnapshotImport.copy(file, Engine.snapshotStorage(config), config.deployment(), founding, false);
+        SnapshotImport imported = source.apply(FileSnapshotStorage.of(config));
         SnapshotRecord snapshot = imported.snapshot();
         ReplicaKey key = new ReplicaKey(groupId, founding.replicaId());
         WriteBatch batch = new WriteBatch();
@@ -323,6 +356,77 @@ public final class StoppedHost implements AutoCloseable {
                     + record(removed, RemovedRecord.class).replicaId()
                     + " on this host, and replica ids cannot be reused; give the initial members higher ids");
         }
+    }
+
+    // ---- verification and disk space --------------------------------------------------------------------------------
+
+    /**
+     * Reads a replica's whole log and snapshot, and verifies their checksums.
+     *
+     * @throws FlotillaException.BadDirectory if something is damaged or missing
+     */
+    public void verify(long groupId) {
+        try {
+            storedLog(groupId).verify();
+        } catch (LogDbException | IOException | CorruptBlockException e) {
+            throw damaged(groupId, e);
+        }
+    }
+
+    /**
+     * Drops the log entries and the snapshot that an on-disk state machine no longer needs. A member that lacks those
+     * entries will be sent a snapshot. Does nothing while the replica has a snapshot to install.
+     *
+     * @param appliedIndex the index that the state machine's {@code open} would return; its state must be durable
+     * @throws FlotillaException.InvalidRequest if the state machine is not on disk, or the index is beyond the log
+     */
+    public void truncateLog(long groupId, long appliedIndex) {
+        StoredLog stored = storedLog(groupId);
+        RecoveredLog log = stored.log();
+        if (groupRecord(groupId).kindCode() != StateMachineKind.ON_DISK.code()
+                || appliedIndex > log.terms().lastIndex()) {
+            throw new FlotillaException.InvalidRequest("the log of group " + groupId + " cannot be truncated at "
+                    + appliedIndex + ": that needs an on-disk state machine and an index of at most "
+                    + log.terms().lastIndex());
+        }
+        try {
+            SnapshotRecord snapshot = stored.snapshot();
+            WriteBatch batch = stored.truncate(
+                    appliedIndex, plan(groupId).before().features().supports(GroupFeatures.SESSIONS));
+            if (batch.isEmpty()) {
+                return;
+            }
+            save(batch);
+            TermRuns terms = log.terms().copy();
+            terms.compactTo(appliedIndex);
+            logs.put(
+                    log.key(),
+                    new RecoveredLog(log.key(), log.groupUid(), log.hardState(), terms, log.lastWriteId() + 1));
+            if (snapshot != null && stored.snapshot() == null) {
+                stored.snapshots().delete(snapshot.name());
+            }
+        } catch (LogDbException | IOException | CorruptBlockException e) {
+            throw damaged(groupId, e);
+        }
+    }
+
+    /** Returns the size of the log store. */
+    public StoreInfo storeInfo() {
+        requireOpen();
+        return store.info();
+    }
+
+    private StoredLog storedLog(long groupId) {
+        RecoveredLog log = logs.get(new ReplicaKey(groupId, groupRecord(groupId).replicaId()));
+        if (log == null) {
+            throw new FlotillaException.BadDirectory("the log of group " + groupId + " is not in the store", null);
+        }
+        return new StoredLog(log, store, records, FileSnapshotStorage.of(config));
+    }
+
+    private static FlotillaException damaged(long groupId, Exception cause) {
+        return new FlotillaException.BadDirectory(
+                "the log or snapshot of group " + groupId + " is damaged: " + cause.getMessage(), cause);
     }
 
     // ---- the store --------------------------------------------------------------------------------------------------

@@ -54,6 +54,7 @@ final class ArchitectureTest {
             Map.entry("codec", List.of("model", "spi", "config", WORDS)),
             Map.entry("config", List.of("model", "spi", WORDS)),
             Map.entry("client", List.of("model", "codec", "config", WORDS)),
+            Map.entry("placement", List.of("model", "config", WORDS)),
             Map.entry("raft", List.of("model", "spi", "codec")),
             Map.entry("rsm", List.of("model", "spi", "codec", "config", WORDS, STATE_MACHINES)),
             Map.entry("request", List.of("model", "spi", "codec", "config", "client", WORDS)),
@@ -86,6 +87,7 @@ final class ArchitectureTest {
                             "snapshot",
                             "replica",
                             "engine",
+                            "placement",
                             WORDS,
                             STATE_MACHINES)),
             Map.entry(

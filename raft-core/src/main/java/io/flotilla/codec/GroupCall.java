@@ -10,6 +10,9 @@ public sealed interface GroupCall {
     /** The proposal kind that carries a call. No log entry has this kind. */
     byte KIND = 127;
 
+    /** The proposal kind that carries a request to a named host; see {@link io.flotilla.HostCalls}. */
+    byte HOST_KIND = 126;
+
     /** A linearizable read. The answer is the bytes that the state machine returned. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
     record Query(byte[] query, boolean lease) implements GroupCall {}

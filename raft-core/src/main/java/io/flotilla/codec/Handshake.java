@@ -53,6 +53,9 @@ public record Handshake(
     /** Feature: lets idle groups hibernate. Not set by a host that has hibernation turned off. */
     public static final long HIBERNATION = 64;
 
+    /** Feature: serves {@link io.flotilla.HostCalls}. */
+    public static final long HOST_CALLS = 128;
+
     /** The one protocol version there is. */
     public static final int PROTOCOL_VERSION = 1;
 

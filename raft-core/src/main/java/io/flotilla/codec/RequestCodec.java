@@ -137,7 +137,9 @@ public final class RequestCodec {
         }
         if (kind == PROPOSE_KIND) {
             byte payloadKind = (byte) body.readByte();
-            if (payloadKind != EntryKind.SESSION && payloadKind != GroupCall.KIND) {
+            if (payloadKind != EntryKind.SESSION
+                    && payloadKind != GroupCall.KIND
+                    && payloadKind != GroupCall.HOST_KIND) {
                 throw new BadFrameException("a proposal cannot have kind " + payloadKind);
             }
             return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()), payloadKind);

@@ -187,6 +187,16 @@ public final class NodeHostConfig {
         return values.leaderBalancing;
     }
 
+    /** Whether this host takes part in automatic placement. */
+    public boolean placement() {
+        return values.placement;
+    }
+
+    /** The value of {@link Builder#joining}; null if it was not set. */
+    public @Nullable Boolean joining() {
+        return values.joining;
+    }
+
     /** Returns the receiver of measurements, or null. */
     public @Nullable HostMetrics metrics() {
         return values.metrics;
@@ -219,6 +229,8 @@ public final class NodeHostConfig {
         private @Nullable ReplicaResolver resolver;
         private @Nullable LeaderBalancing leaderBalancing;
         private @Nullable HostMetrics metrics;
+        private boolean placement;
+        private @Nullable Boolean joining;
 
         private Builder(
                 String deployment, String hostId, Path directory, LogDbFactory logDb, TransportFactory transport) {
@@ -316,6 +328,25 @@ public final class NodeHostConfig {
             return this;
         }
 
+        /**
+         * Enables {@link io.flotilla.NodeHost#placement}, which needs a {@link #resolver}. Off by default. Once it has a
+         * configuration, placement also balances leaders, and {@link #leaderBalancing} is suspended.
+         */
+        public Builder placement(boolean enabled) {
+            placement = enabled;
+            return this;
+        }
+
+        /**
+         * States whether this data directory was created to join an existing cluster (true) or to bootstrap one (false).
+         * Peers accept a joining host even if they knew it with another disk. By default, a host with a resolver counts as
+         * joining until it bootstraps a group.
+         */
+        public Builder joining(boolean value) {
+            joining = value;
+            return this;
+        }
+
         /** Sends measurements to {@code receiver}. Off by default. */
         public Builder metrics(@Nullable HostMetrics receiver) {
             metrics = receiver;
@@ -358,6 +389,8 @@ public final class NodeHostConfig {
             copy.resolver = resolver;
             copy.leaderBalancing = leaderBalancing;
             copy.metrics = metrics;
+            copy.placement = placement;
+            copy.joining = joining;
             return copy;
         }
 

@@ -47,11 +47,10 @@ import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import io.flotilla.spi.WriteBatch;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -105,7 +104,7 @@ public final class Engine {
     private final AddressBook addresses;
     private final DestroyedGroups destroyed;
     private final Measurements metrics;
-    private final boolean hasResolver;
+    private final boolean joinsUntilBootstrap;
     private final boolean hibernates;
 
     /** This store has joined groups, or is about to. */
@@ -135,7 +134,8 @@ public final class Engine {
         this.hibernates = config.engine().hibernation();
         this.metrics = new Measurements(config.metrics(), clock);
         this.destroyed = new DestroyedGroups(store.records());
-        this.hasResolver = config.resolver() != null;
+        this.joinsUntilBootstrap = config.resolver() != null && config.joining() == null;
+        this.joins = Objects.equals(config.joining(), true);
         this.identity = HostIdentity.establish(store, config.directory(), config.deployment(), config.hostId(), random);
         identity.noteAddress(store, config.listenAddress());
         this.pins = HostIdentity.readPins(store.records(), identity);
@@ -150,7 +150,7 @@ public final class Engine {
         long stuckNs = TimeUnit.MILLISECONDS.toNanos(engine.stuckAfterMs());
         this.applyPool = new ApplyPool("apply", engine.applyWorkers(), stuckNs, clock);
         this.readPool = new ApplyPool("read", engine.readWorkers(), stuckNs, clock);
-        this.snapshots = snapshotStorage(config);
+        this.snapshots = FileSnapshotStorage.of(config);
         this.saveThreads = new SaveThreads(engine.applyWorkers(), clock);
         this.transfers = new SnapshotTransfers(config.snapshotLimits(), snapshots, clock);
         this.addresses = new AddressBook(
@@ -186,20 +186,6 @@ public final class Engine {
         this.threads = configured != null ? configured : new ThreadRunner(clock, "flotilla-" + config.hostId());
         this.appliesApart = !engine.applyWithStep();
         startAgents(engine, configured == null);
-    }
-
-    /** Where a host with these settings keeps snapshots. @throws FlotillaException.BadDirectory if that cannot be read */
-    public static SnapshotStorage snapshotStorage(NodeHostConfig config) {
-        SnapshotStorage configured = config.snapshotStorage();
-        if (configured != null) {
-            return configured;
-        }
-        Path directory = config.directory().resolve("snapshots");
-        try {
-            return new FileSnapshotStorage(directory);
-        } catch (IOException e) {
-            throw new FlotillaException.BadDirectory("the snapshots in " + directory + " cannot be used: " + e, e);
-        }
     }
 
     private void startAgents(EngineConfig config, boolean mayHost) {
@@ -265,7 +251,7 @@ public final class Engine {
 
     /** True if this store may be let in though its host was met with another. */
     boolean joins() {
-        return joins || (hasResolver && !stores.hasBootstrapped());
+        return joins || (joinsUntilBootstrap && !stores.hasBootstrapped());
     }
 
     public Clock clock() {
@@ -287,6 +273,13 @@ public final class Engine {
     /** Runs user code that may block for long; false if the queue is full or the host is closing. */
     public boolean runBlocking(Runnable work) {
         return transfers.recover(work);
+    }
+
+    /** Runs a computation on an apply thread, or on this one if the pool is full or stopped. */
+    public void runOnPool(Runnable work) {
+        if (!applyPool.offer(work)) {
+            work.run();
+        }
     }
 
     /** Starts to drain. Completes where user code runs, with the groups that are still led here. */
@@ -342,12 +335,12 @@ public final class Engine {
     }
 
     /** Hands over a proposal for a group that has no replica here, which goes to a host that has one; false, and it is not, if too much is under way. Any thread. */
-    public boolean offerDistant(Proposal proposal) {
+    public boolean offerDistant(Proposal proposal, @Nullable String toHost) {
         long weight = ProposalBatcher.weight(proposal);
         if (!distantProposals.admit(weight)) {
             return false;
         }
-        boolean taken = worker(workerOf(proposal.groupId())).offer(new DistantProposal(proposal));
+        boolean taken = worker(workerOf(proposal.groupId())).offer(new DistantProposal(proposal, toHost));
         if (!taken) {
             distantProposals.release(weight);
         }

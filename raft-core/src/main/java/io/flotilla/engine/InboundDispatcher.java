@@ -65,6 +65,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.GUIDES
                         | Handshake.EXPECTED_MEMBERSHIP
                         | Handshake.CALLS
+                        | Handshake.HOST_CALLS
                         | (engine.hibernates() ? Handshake.HIBERNATION : 0)
                         | GroupFeatures.known()
                         | (engine.joins() ? Handshake.JOINS : 0),

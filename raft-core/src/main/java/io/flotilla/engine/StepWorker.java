@@ -2,6 +2,7 @@ package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.codec.GroupCall;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.hibernation.Hibernation;
 import io.flotilla.engine.lifecycle.BootstrapConflicts;
@@ -324,7 +325,11 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     /** A request goes to the replica of its group, which acts on it at the end of the turn. */
     private void place(Request request) {
         if (request instanceof DistantProposal distant) {
-            elsewhere.propose(distant.proposal());
+            elsewhere.route(distant);
+            return;
+        }
+        if (request instanceof Proposal call && call.kind() == GroupCall.HOST_KIND) {
+            elsewhere.serve(call, context.events());
             return;
         }
         if (request instanceof DelayRequest delay) {
@@ -333,7 +338,9 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         }
         Replica replica = groups.find(request.groupId());
         if (replica == null || replica.failure() != null || replica.isRecovering()) {
-            early.add(request, replica);
+            if (replica == null || !forwarding.bypass(replica, request)) {
+                early.add(request, replica);
+            }
             return;
         }
         if (request instanceof ReadyRequest ready) {
@@ -399,7 +406,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         } else if (report instanceof WorkerEvent.Tell tell) {
             outbound.send(tell.hostId(), tell.message());
         } else if (report instanceof WorkerEvent.Answer answer) {
-            outbound.send(answer.hostId(), answer.response());
+            forwarding.onAnswer(answer);
         } else if (report instanceof WorkerEvent.TakenOut out) {
             takeOutAll(out.reason());
         } else if (report instanceof WorkerEvent.Fenced fenced) {
@@ -417,6 +424,9 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         List<LogWrite> durable = task.batch.writes();
         for (int i = 0; i < durable.size(); i++) {
             LogWrite write = durable.get(i);
+            for (int j = 0; j < write.blocks().size(); j++) {
+                counters.onLogBytes(write.blocks().get(j).length());
+            }
             Replica replica = groups.find(write.key().groupId(), write.groupUid());
             if (replica != null && replica.key().equals(write.key())) {
                 groups.input(replica, new LocalInput.Durable(write.writeId()));

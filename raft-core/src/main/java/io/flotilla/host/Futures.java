@@ -3,27 +3,28 @@ package io.flotilla.host;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.request.CallerFuture;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Chains futures so that callers see a {@link FlotillaException} itself, not wrapped as by dependent stages. */
-final class Futures {
+public final class Futures {
     private Futures() {}
 
-    static <A extends @Nullable Object, B extends @Nullable Object> CompletableFuture<B> map(
+    public static <A extends @Nullable Object, B extends @Nullable Object> CompletableFuture<B> map(
             CompletableFuture<A> source, Function<A, B> function) {
         return relay(source.thenApply(function), new CallerFuture<>());
     }
 
-    static <A extends @Nullable Object, B extends @Nullable Object> CompletableFuture<B> then(
+    public static <A extends @Nullable Object, B extends @Nullable Object> CompletableFuture<B> then(
             CompletableFuture<A> source, Function<A, CompletableFuture<B>> next) {
         return relay(source.thenCompose(next), new CallerFuture<>());
     }
 
     /** Completes {@code target} as {@code source} completes, and returns it. */
-    static <T extends @Nullable Object> CompletableFuture<T> relay(
+    public static <T extends @Nullable Object> CompletableFuture<T> relay(
             CompletableFuture<T> source, CompletableFuture<T> target) {
         var unused = source.whenComplete((value, cause) -> {
             if (cause == null) {
@@ -36,10 +37,16 @@ final class Futures {
     }
 
     /** Unwraps a failure. Anything unexpected, such as a malformed answer of a peer, has an unknown outcome. */
-    static FlotillaException typed(Throwable failure) {
+    public static FlotillaException typed(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return cause instanceof FlotillaException known
                 ? known
                 : new FlotillaException.Unavailable(Outcome.UNKNOWN, "the request failed: " + cause, cause);
+    }
+
+    /** Completes when all futures have, whether or not they failed. */
+    public static CompletableFuture<@Nullable Void> settled(Collection<? extends CompletableFuture<?>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+                .handle((all, failure) -> null);
     }
 }

@@ -7,7 +7,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.GroupCallCodec;
 import io.flotilla.codec.MembershipCodec;
-import io.flotilla.config.Limits;
+import io.flotilla.codec.RequestCodec;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.FeatureRequest;
@@ -29,12 +29,18 @@ public final class GroupCallServer {
 
     private final RequestAdmission requests;
 
-    public GroupCallServer(RequestAdmission requests) {
+    private final HostCallRouter hostCalls;
+
+    public GroupCallServer(RequestAdmission requests, HostCallRouter hostCalls) {
         this.requests = requests;
+        this.hostCalls = hostCalls;
     }
 
     /** Starts the call. The returned future fails only with a {@link FlotillaException}. */
     public CompletableFuture<ProposalResult> serve(Proposal call, long remainingNs) {
+        if (call.kind() == GroupCall.HOST_KIND) {
+            return hostCalls.serve(call.payload());
+        }
         CompletableFuture<ProposalResult> result;
         try {
             result = run(
@@ -131,9 +137,9 @@ public final class GroupCallServer {
                     + answer.getClass().getName() + "; it must answer a query from another host with byte[] or null");
         }
         byte[] bytes = (byte[]) answer;
-        if (bytes != null && bytes.length > Limits.MAX_PAYLOAD_BYTES) {
+        if (bytes != null && bytes.length > RequestCodec.MAX_RESULT_BYTES) {
             throw new FlotillaException.PayloadTooBig("the answer has " + bytes.length + " bytes, but at most "
-                    + Limits.MAX_PAYLOAD_BYTES + " can be sent to another host; query less, or read on a member");
+                    + RequestCodec.MAX_RESULT_BYTES + " can be sent to another host; query less, or read on a member");
         }
         return new ProposalResult(0, 0, 0, bytes == null ? null : bytes.clone());
     }

@@ -55,22 +55,34 @@ public final class GroupCalls {
     public CompletableFuture<@Nullable Object> read(long groupId, Object query, long index, Duration timeout) {
         Objects.requireNonNull(query, "query");
         if (index < 0 && query instanceof byte[] bytes && !requests.hasData(groupId)) {
-            if (bytes.length > Limits.MAX_PAYLOAD_BYTES) {
-                return requests.metrics()
-                        .refused(
-                                HostMetrics.Operation.READ,
-                                new FlotillaException.PayloadTooBig(bytes.length, Limits.MAX_PAYLOAD_BYTES));
-            }
-            CallerFuture<@Nullable Object> answer = new CallerFuture<>();
-            requests.metrics().countWhenDone(HostMetrics.Operation.READ, answer);
-            return Futures.relay(
-                    retried(groupId, new GroupCall.Query(bytes, index == ReadRequest.LEASE), Effect.READ_ONLY, timeout)
-                            .thenApply(ProposalResult::data),
-                    answer);
+            return readOnLeader(groupId, bytes, index == ReadRequest.LEASE, timeout);
         }
         ReadRequest read = new ReadRequest(groupId, query, index, Request.timeoutNs(timeout));
         requests.metrics().countWhenDone(HostMetrics.Operation.READ, read);
         return requests.submit(read, timeout);
+    }
+
+    CompletableFuture<@Nullable Object> readOnLeader(long groupId, byte[] query, boolean lease, Duration timeout) {
+        if (query.length > Limits.MAX_PAYLOAD_BYTES) {
+            return requests.metrics()
+                    .refused(
+                            HostMetrics.Operation.READ,
+                            new FlotillaException.PayloadTooBig(query.length, Limits.MAX_PAYLOAD_BYTES));
+        }
+        CallerFuture<@Nullable Object> answer = new CallerFuture<>();
+        requests.metrics().countWhenDone(HostMetrics.Operation.READ, answer);
+        return Futures.relay(query(groupId, query, lease, timeout).thenApply(ProposalResult::data), answer);
+    }
+
+    /** A read on the leader that the metrics do not count. */
+    public CompletableFuture<ProposalResult> query(long groupId, byte[] query, boolean lease, Duration timeout) {
+        return retried(groupId, new GroupCall.Query(query, lease), Effect.READ_ONLY, timeout);
+    }
+
+    long nextToken() {
+        synchronized (tokens) {
+            return tokens.nextLong();
+        }
     }
 
     public CompletableFuture<LeaderInfo> findLeader(long groupId, Duration timeout) {
@@ -154,10 +166,7 @@ public final class GroupCalls {
 
     public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
         long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
-        long token;
-        synchronized (tokens) {
-            token = tokens.nextLong();
-        }
+        long token = nextToken();
         byte[] entry = SessionEntry.encode(SessionEntry.OPEN, 0, token, new byte[0]);
         CompletableFuture<@Nullable Void> supported = uses(groupId, GroupFeatures.SESSIONS)
                 ? CompletableFuture.completedFuture(null)

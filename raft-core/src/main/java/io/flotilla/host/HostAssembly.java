@@ -3,6 +3,7 @@ package io.flotilla.host;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostInfo;
+import io.flotilla.ReplicaResolver;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
@@ -10,6 +11,8 @@ import io.flotilla.engine.runtime.FileDirectoryGuard;
 import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.engine.runtime.SystemClock;
+import io.flotilla.host.placement.HostPlacement;
+import io.flotilla.host.placement.MetadataMachine;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -27,6 +30,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the parts of a host in the order of their dependencies, and shuts them down. */
 public final class HostAssembly {
@@ -42,6 +46,8 @@ public final class HostAssembly {
     public final HostGroups groups;
     public final HostReads reads;
     public final HostStatus status;
+    public final HostCallRouter hostCalls;
+    public final @Nullable HostPlacement placement;
 
     private final NodeHostConfig config;
     private final DirectoryGuard.Guarded directory;
@@ -55,6 +61,7 @@ public final class HostAssembly {
         this.directory = directory;
         Clock clock = Objects.requireNonNullElseGet(config.clock(), SystemClock::new);
         RandomSource random = Objects.requireNonNullElseGet(config.random(), SplitMixRandom::seededBySystem);
+        ReplicaResolver resolver = config.placement() ? MetadataMachine.resolver(config.resolver()) : config.resolver();
         HostEvents events = new HostEvents(config.resolver() != null);
         this.store = config.logDb().open(config.directory().resolve("log"));
         Transport created = null;
@@ -65,13 +72,16 @@ public final class HostAssembly {
             running = new Engine(config, store, created, clock, random, events);
             this.engine = running;
             ReplicaCatalog catalog = new ReplicaCatalog(store, engine.snapshots());
-            this.lifecycle = new ReplicaLifecycle(config, engine, catalog, replicas);
+            this.lifecycle = new ReplicaLifecycle(config, engine, catalog, replicas, resolver);
             this.requests = new RequestAdmission(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
-            this.groups = new HostGroups(catalog, replicas, lifecycle, calls);
+            this.hostCalls = new HostCallRouter(engine, requests);
+            this.groups = new HostGroups(
+                    catalog, replicas, lifecycle, calls, new ConsistencyChecks(engine, requests, calls, hostCalls));
             this.reads = new HostReads(requests, calls, store);
             this.status = new HostStatus(config.hostId(), engine, transport, lifecycle, replicas);
-            events.connect(lifecycle, new GroupCallServer(requests));
+            events.connect(lifecycle, new GroupCallServer(requests, hostCalls));
+            this.placement = config.placement() ? new HostPlacement(this, store.records()) : null;
             startAgents(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
             if (running != null) {
@@ -114,7 +124,11 @@ public final class HostAssembly {
         }
         LeaderBalancing balancing = config.leaderBalancing();
         if (balancing != null) {
-            agents.add(engine.runBeside(new LeaderBalancer(balancing, engine, replicas, requests)));
+            agents.add(engine.runBeside(new LeaderBalancer(
+                    balancing, engine, replicas, requests, () -> placement != null && placement.cached() != null)));
+        }
+        if (placement != null) {
+            agents.add(engine.runBeside(placement.start()));
         }
     }
 

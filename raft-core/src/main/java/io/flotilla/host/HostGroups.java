@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
 import io.flotilla.LeaderInfo;
@@ -29,8 +30,15 @@ public final class HostGroups implements Groups {
     private final ReplicaRegistry replicas;
     private final ReplicaLifecycle lifecycle;
     private final GroupCalls calls;
+    private final ConsistencyChecks checks;
 
-    public HostGroups(ReplicaCatalog catalog, ReplicaRegistry replicas, ReplicaLifecycle lifecycle, GroupCalls calls) {
+    HostGroups(
+            ReplicaCatalog catalog,
+            ReplicaRegistry replicas,
+            ReplicaLifecycle lifecycle,
+            GroupCalls calls,
+            ConsistencyChecks checks) {
+        this.checks = checks;
         this.catalog = catalog;
         this.replicas = replicas;
         this.lifecycle = lifecycle;
@@ -115,5 +123,10 @@ public final class HostGroups implements Groups {
     @Override
     public CompletableFuture<LeaderInfo> findLeader(long groupId, Duration timeout) {
         return calls.findLeader(groupId, timeout);
+    }
+
+    @Override
+    public CompletableFuture<ConsistencyReport> checkConsistency(long groupId, Duration timeout) {
+        return checks.check(groupId, timeout);
     }
 }

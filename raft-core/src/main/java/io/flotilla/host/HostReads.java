@@ -41,6 +41,16 @@ public final class HostReads implements Reads {
     }
 
     @Override
+    public CompletableFuture<@Nullable Object> onLeader(long groupId, byte[] query, Duration timeout) {
+        return calls.readOnLeader(groupId, query, false, timeout);
+    }
+
+    @Override
+    public boolean hasActiveVoter(long groupId) {
+        return requests.hasActiveVoter(groupId);
+    }
+
+    @Override
     public CompletableFuture<@Nullable Object> atIndex(long groupId, long index, Object query, Duration timeout) {
         return index < 0
                 ? CompletableFuture.failedFuture(

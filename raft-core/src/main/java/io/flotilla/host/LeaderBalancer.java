@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ public final class LeaderBalancer implements EngineAgent {
     private final ReplicaRegistry replicas;
     private final RequestAdmission requests;
     private final String self;
+    private final BooleanSupplier suspended;
     private final List<CompletableFuture<?>> transfers = new ArrayList<>();
     private long announceAtNs;
     private long roundAtNs;
@@ -41,7 +43,12 @@ public final class LeaderBalancer implements EngineAgent {
     private int offset;
 
     public LeaderBalancer(
-            LeaderBalancing settings, Engine engine, ReplicaRegistry replicas, RequestAdmission requests) {
+            LeaderBalancing settings,
+            Engine engine,
+            ReplicaRegistry replicas,
+            RequestAdmission requests,
+            BooleanSupplier suspended) {
+        this.suspended = suspended;
         this.settings = settings;
         this.engine = engine;
         this.replicas = replicas;
@@ -68,7 +75,7 @@ public final class LeaderBalancer implements EngineAgent {
             return 0;
         }
         announceAtNs = nowNs + ANNOUNCE_NS;
-        if (engine.isDraining() || engine.failure() != null || engine.isStoreFull()) {
+        if (suspended.getAsBoolean() || engine.isDraining() || engine.failure() != null || engine.isStoreFull()) {
             return 0;
         }
         List<ReplicaHandle> led = replicas.all().stream()

@@ -79,13 +79,18 @@ public final class ReplicaLifecycle implements GroupEvents {
     private final Map<Long, Slot> slots = new TreeMap<>();
     private volatile boolean closed;
 
-    public ReplicaLifecycle(NodeHostConfig config, Engine engine, ReplicaCatalog catalog, ReplicaRegistry replicas) {
+    public ReplicaLifecycle(
+            NodeHostConfig config,
+            Engine engine,
+            ReplicaCatalog catalog,
+            ReplicaRegistry replicas,
+            @Nullable ReplicaResolver resolver) {
         this.hostId = config.hostId();
         this.engine = engine;
         this.catalog = catalog;
         this.starter = new ReplicaStarter(config, engine, catalog);
         this.replicas = replicas;
-        this.resolver = config.resolver();
+        this.resolver = resolver;
         this.cleanup = new StateCleanup(resolver, engine);
         catalog.uncleaned().forEach(cleanup::run);
     }
@@ -288,6 +293,11 @@ public final class ReplicaLifecycle implements GroupEvents {
         synchronized (lock) {
             return !slots.containsKey(groupId) && catalog.get(groupId) == null;
         }
+    }
+
+    /** Whether this host has or had a replica of the group. */
+    public boolean wasEverHere(long groupId) {
+        return !isVacant(groupId) || catalog.removedReplica(groupId) != 0;
     }
 
     @Override

@@ -79,7 +79,7 @@ public final class RequestAdmission {
             if (proposal.routing() == Routing.LOCAL_ONLY) {
                 return noReplica(proposal.groupId());
             }
-            return engine.offerDistant(proposal)
+            return engine.offerDistant(proposal, null)
                     ? null
                     : new FlotillaException.Busy(
                             "too many proposals are in flight for groups that have no replica on this host; back off");
@@ -121,6 +121,14 @@ public final class RequestAdmission {
         return handle == null ? lifecycle.isLocal(groupId) : !handle.isWitness();
     }
 
+    /** Whether the group has an active voter on this host. */
+    boolean hasActiveVoter(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle != null
+                && handle.status().isActive()
+                && handle.membership().voters().containsKey(handle.config().replicaId());
+    }
+
     long nowNs() {
         return engine.clock().nanoTime();
     }
@@ -154,7 +162,8 @@ public final class RequestAdmission {
         return request;
     }
 
-    private @Nullable FlotillaException refusal(long timeoutNs) {
+    @Nullable
+    FlotillaException refusal(long timeoutNs) {
         if (lifecycle.isClosed()) {
             return new FlotillaException.Stopped(Outcome.NOT_APPLIED, "host " + hostId + " is closed");
         }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * checkpoint, so the entries between the two are applied to the table only. A checkpoint is written at every sync that
  * follows a change of the table, before the log is compacted; so compacted entries after it never changed the table.
  */
-final class SessionRecovery {
+public final class SessionRecovery {
     private static final int READ_BYTES = 1 << 20;
 
     private SessionRecovery() {}
@@ -39,21 +39,28 @@ final class SessionRecovery {
         SessionsRecord checkpoint = recorded == null || behind ? new SessionsRecord(0, 0, new byte[0]) : recorded;
         long high = machine.appliedIndex() + 1;
         try {
-            SessionTable table = new SessionTable(checkpoint.table());
-            for (long next = Math.max(checkpoint.index() + 1, firstIndex); next < high; ) {
-                List<EntryBlock> blocks = store.read(key, next, high, READ_BYTES);
-                if (blocks.isEmpty()) {
-                    throw MachineOpener.refused(
-                            key, machine, key + " cannot rebuild its sessions: the log lacks entry " + next);
-                }
-                for (EntryBlock block : blocks) {
-                    table.replay(block, next, high);
-                    next = block.lastIndex() + 1;
-                }
-            }
-            machine.restoreSessions(table, Math.max(machine.appliedIndex(), checkpoint.index()));
+            machine.restoreSessions(
+                    replay(key, checkpoint, firstIndex, high, store),
+                    Math.max(machine.appliedIndex(), checkpoint.index()));
         } catch (LogDbException | IllegalArgumentException e) {
             throw MachineOpener.refused(key, machine, key + " cannot rebuild its sessions: " + e.getMessage());
         }
+    }
+
+    /** Applies the entries below {@code high} to a checkpoint. Throws IllegalArgumentException if one is missing. */
+    public static SessionTable replay(
+            ReplicaKey key, SessionsRecord checkpoint, long firstIndex, long high, LogDb store) throws LogDbException {
+        SessionTable table = new SessionTable(checkpoint.table());
+        for (long next = Math.max(checkpoint.index() + 1, firstIndex); next < high; ) {
+            List<EntryBlock> blocks = store.read(key, next, high, READ_BYTES);
+            if (blocks.isEmpty()) {
+                throw new IllegalArgumentException("the log lacks entry " + next);
+            }
+            for (EntryBlock block : blocks) {
+                table.replay(block, next, high);
+                next = block.lastIndex() + 1;
+            }
+        }
+        return table;
     }
 }

@@ -48,15 +48,20 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
                         file + " is a snapshot of group " + header.groupId() + ", not of group " + founding.groupId(),
                         null);
             }
-            return copy(reader, storage, deployment, founding);
+            return write(header, writer -> writer.finishAs(reader), storage, deployment, founding);
         } catch (IOException e) {
             throw new FlotillaException.BadSnapshot(file + " cannot be imported: " + e.getMessage(), e);
         }
     }
 
-    private static SnapshotImport copy(
-            SnapshotReader reader, SnapshotStorage storage, String deployment, GroupConfig founding) {
-        SnapshotHeader was = reader.header();
+    /** Writes the rest of a snapshot file, and returns its length. */
+    public interface Body {
+        long finish(SnapshotWriter writer) throws IOException;
+    }
+
+    /** Writes the first snapshot of a new group, at the index and term of {@code was}. */
+    public static SnapshotImport write(
+            SnapshotHeader was, Body body, SnapshotStorage storage, String deployment, GroupConfig founding) {
         Membership members = founding.foundingMembership();
         long groupId = founding.groupId();
         long groupUid =
@@ -74,7 +79,7 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
         long checksum;
         try (NewFile copy = storage.create(name)) {
             SnapshotWriter writer = new SnapshotWriter(copy, header);
-            length = writer.finishAs(reader);
+            length = body.finish(writer);
             checksum = writer.checksum();
             copy.commit();
         } catch (IOException e) {

@@ -24,7 +24,12 @@ public record ReplicaStatus(Membership membership, long membershipIndex, LeaderI
 
     /** True if it can serve: it takes part and knows a leader. */
     public boolean isReady() {
-        return leader.isKnown() && !APART.contains(role);
+        return leader.isKnown() && isActive();
+    }
+
+    /** Whether the replica has started, has a usable state machine and is not disabled. */
+    public boolean isActive() {
+        return !APART.contains(role);
     }
 
     /** True if it takes no part for a fault of its own or of its host. */

@@ -1,9 +1,10 @@
 package io.flotilla.request;
 
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** A proposal for a group that has no replica on this host. It counts against the limit that all of these share. */
-public record DistantProposal(Proposal proposal) implements Request {
+public record DistantProposal(Proposal proposal, @Nullable String toHost) implements Request {
     @Override
     public long groupId() {
         return proposal.groupId();

@@ -11,6 +11,8 @@ import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.io.OutputStream;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -43,6 +45,9 @@ public final class ReplicaMachine {
     private @Nullable BlockCommands reused;
     /** Null until the group uses sessions. */
     private @Nullable SessionFilter sessions;
+
+    /** Null until the first consistency check. */
+    private volatile @Nullable Markers markers;
 
     private boolean sessionsChanged;
     private volatile long appliedIndex;
@@ -102,6 +107,41 @@ public final class ReplicaMachine {
      * @throws Exception what the user's machine threw: it must be applied to no more
      */
     public void apply(List<EntryBlock> blocks, long low, long high, @Nullable Results results) throws Exception {
+        Markers awaited = markers;
+        if (awaited == null || awaited.isEmpty()) {
+            applyRange(blocks, low, high, results);
+            return;
+        }
+        long next = low;
+        for (Map.Entry<Long, Markers.Action> marker :
+                awaited.take(blocks, low, high).entrySet()) {
+            applyPart(blocks, next, marker.getKey() + 1, results);
+            marker.getValue().run(marker.getKey());
+            next = marker.getKey() + 1;
+        }
+        if (next < high) {
+            applyPart(blocks, next, high, results);
+        }
+    }
+
+    /** Registers an action for a marker that has not been proposed yet. Any thread. */
+    public synchronized void atMarker(long token, Markers.Action action) {
+        Markers awaited = Objects.requireNonNullElseGet(markers, Markers::new);
+        awaited.add(token, action);
+        markers = awaited;
+    }
+
+    private void applyPart(List<EntryBlock> blocks, long low, long high, @Nullable Results results) throws Exception {
+        applyRange(
+                blocks.stream()
+                        .filter(block -> block.lastIndex() >= low && block.firstIndex() < high)
+                        .toList(),
+                low,
+                high,
+                results);
+    }
+
+    private void applyRange(List<EntryBlock> blocks, long low, long high, @Nullable Results results) throws Exception {
         if (low != appliedIndex + 1) {
             throw new IllegalStateException("asked to apply from " + low + " after " + appliedIndex);
         }
@@ -169,7 +209,8 @@ public final class ReplicaMachine {
 
     /** Whether {@link #apply} might have to wait now for what the user's machine waits for. */
     public boolean applyMayBlock() {
-        return machine.updateMayBlock();
+        Markers awaited = markers;
+        return machine.updateMayBlock() || (awaited != null && !awaited.isEmpty());
     }
 
     /** Whether {@link #lookup} might have to wait now. Any thread. */

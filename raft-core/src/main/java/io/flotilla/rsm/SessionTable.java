@@ -97,7 +97,7 @@ public final class SessionTable {
         }
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         ByteBuffer out = ByteBuffer.allocate(sessions.size() * SESSION_BYTES).order(ByteOrder.LITTLE_ENDIAN);
         sessions.values().stream()
                 .sorted(Comparator.comparingLong(session -> session.id))

@@ -1,5 +1,7 @@
 package io.flotilla.snapshot;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.config.NodeHostConfig;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.NewFile;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
@@ -184,6 +186,20 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         @Override
         public synchronized void close() throws IOException {
             file.close();
+        }
+    }
+
+    /** The configured storage, or else files in the host's directory. */
+    public static SnapshotStorage of(NodeHostConfig config) {
+        SnapshotStorage configured = config.snapshotStorage();
+        if (configured != null) {
+            return configured;
+        }
+        Path directory = config.directory().resolve("snapshots");
+        try {
+            return new FileSnapshotStorage(directory);
+        } catch (IOException e) {
+            throw new FlotillaException.BadDirectory("the snapshots in " + directory + " cannot be used: " + e, e);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import io.flotilla.config.Limits;
+import io.flotilla.codec.RequestCodec;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.ConcurrentStateMachine;
@@ -175,7 +175,7 @@ final class ListMachines {
                         yield answer.array();
                     }
                     case NULL_ANSWER -> null;
-                    case OVERSIZED_ANSWER -> new byte[Limits.MAX_PAYLOAD_BYTES + 1];
+                    case OVERSIZED_ANSWER -> new byte[RequestCodec.MAX_RESULT_BYTES + 1];
                     case OBJECT_ANSWER -> state;
                 };
             }

@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import io.flotilla.StateHash;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.ConcurrentStateMachine;
@@ -119,6 +120,9 @@ public final class HostCounter {
         @Override
         public Object lookup(Object query) throws Exception {
             beforeLookup.run();
+            if (StateHash.QUERY.equals(query)) {
+                return ByteBuffer.allocate(Long.BYTES).putLong(state[0]).array();
+            }
             // A query in bytes gives the size of the answer, which starts with the count.
             return query instanceof byte[] size
                     ? ByteBuffer.allocate(ByteBuffer.wrap(size).getInt())

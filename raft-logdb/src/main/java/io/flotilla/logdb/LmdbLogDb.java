@@ -10,7 +10,12 @@ import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;
 import io.flotilla.spi.LogDbFactory;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The standard log store, backed by LMDB. The JVM needs {@code --add-opens} for {@code java.base/jdk.internal.misc}.
@@ -19,7 +24,34 @@ import java.nio.file.Path;
  * affect an open store.
  */
 public final class LmdbLogDb {
+    private static final Logger LOG = LoggerFactory.getLogger(LmdbLogDb.class);
+    private static final Compactor.Effort OFFLINE = new Compactor.Effort(4 << 20, 4 << 20);
+
     private LmdbLogDb() {}
+
+    /**
+     * Returns the unused space of a stopped host's log store to the file system. Safe to kill at any point. Blocks.
+     *
+     * @param directory the subdirectory {@code log} of the host's data directory
+     * @throws LogDbException if the store is missing, in use or damaged, or there is no space for a copy of its live data
+     */
+    public static void compact(Path directory) throws LogDbException {
+        if (!Files.isDirectory(directory)) {
+            throw new LogDbException(Reason.UNUSABLE, directory + " is not a log store");
+        }
+        try (JournalLogDb log = openLayers(directory, LmdbStore.MAP_BYTES, OFFLINE, CommitFileStore.Limits.NO_FILES)) {
+            log.reclaim();
+        }
+        factory().open(directory).close(); // checkpoints the WAL
+        StoreDirectory locked = StoreDirectory.open(directory);
+        try {
+            LmdbCompaction.rewrite(directory, List.of());
+        } catch (IOException e) {
+            throw new LogDbException(Reason.UNUSABLE, String.valueOf(e.getMessage()), e);
+        } finally {
+            locked.close();
+        }
+    }
 
     /** Returns a factory that opens or creates the store in a directory. Data is durable when {@code save} returns. */
     public static LogDbFactory factory() {
@@ -41,9 +73,13 @@ public final class LmdbLogDb {
         }
     }
 
-    private static LogDb openLayers(
+    private static JournalLogDb openLayers(
             Path directory, long mapBytes, Compactor.Effort effort, CommitFileStore.Limits limits)
             throws LogDbException {
+        if (System.getProperty("os.name", "").startsWith("Mac")) {
+            LOG.warn("on macOS the log store is for development only: the bundled LMDB may not use F_FULLFSYNC,"
+                    + " so a power failure can lose acknowledged writes");
+        }
         StoreDirectory opened = StoreDirectory.open(directory);
         OrderedStore store = null;
         CommitFiles files = new DiskCommitFiles(opened.path(), limits.fileBytes());

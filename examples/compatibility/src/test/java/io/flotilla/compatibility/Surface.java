@@ -36,6 +36,7 @@ enum Surface {
             roots.addAll(publicTypes(NodeHost.class, "io.flotilla.config"));
             roots.addAll(publicTypes(NodeHost.class, "io.flotilla.client"));
             roots.addAll(publicTypes(NodeHost.class, "io.flotilla.spi"));
+            roots.addAll(publicTypes(NodeHost.class, "io.flotilla.placement"));
             roots.addAll(publicTypes(StateMachine.class, "io.flotilla.statemachine"));
             roots.addAll(publicTypes(LmdbLogDb.class, "io.flotilla.logdb"));
             roots.addAll(publicTypes(NettyTransport.class, "io.flotilla.transport"));

@@ -57,6 +57,7 @@ final class HostInfoMeters {
         counter("flotilla.elections", "Pre-votes and elections started locally", total("campaigns"));
         counter("flotilla.leader.changes", "Changes of leader, role or term", total("leader_changes"));
         counter("flotilla.read.rounds", "ReadIndex quorum confirmations", total("read_rounds"));
+        counter("flotilla.log.written.bytes", "Entries written to the log", total("log_bytes"));
         counter("flotilla.snapshots", "Snapshots taken by local replicas", total("snapshots"));
         counter("flotilla.frames.dropped", "Inbound frames dropped", total("frames_dropped_inbound"));
         counter(

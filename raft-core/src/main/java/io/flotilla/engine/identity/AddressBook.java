@@ -24,9 +24,10 @@ import org.slf4j.LoggerFactory;
  *   said     advertised by the host in its latest handshake; persisted across restarts
  *   member   from the latest committed membership that has an address for it
  *   told     configured through NodeHostConfig.addresses or NodeHost.setAddresses
+ *   placed  from the placement configuration
  * </pre>
  *
- * <p>A new address passed to {@link #tell} replaces all three. A host is dialled only if it is configured, is a member
+ * <p>A new address passed to {@link #tell} replaces the first three. A host is dialled only if it is configured, is a member
  * of a local group, or has connected since this host was opened. Other stored addresses are unused until then. The
  * transport is notified only of changes. Thread safe.
  */
@@ -47,6 +48,7 @@ public final class AddressBook {
     private final Transport transport;
 
     private SortedMap<String, String> told;
+    private final TreeMap<String, String> placed = new TreeMap<>();
     private TreeMap<String, String> members = new TreeMap<>();
     private TreeMap<String, Said> said = new TreeMap<>();
     private final TreeSet<String> met = new TreeSet<>();
@@ -162,6 +164,17 @@ public final class AddressBook {
         }
     }
 
+    /** Takes the hosts of the placement configuration, so that each can route requests to all others. */
+    public synchronized void onPlacement(Map<String, String> hosts) {
+        placed.clear();
+        hosts.forEach((host, address) -> {
+            if (!host.equals(ownHostId)) {
+                placed.put(host, usable(host, address));
+            }
+        });
+        giveLearned();
+    }
+
     /**
      * A host was met and let in.
      *
@@ -264,6 +277,7 @@ public final class AddressBook {
         TreeSet<String> hosts = new TreeSet<>(told.keySet());
         hosts.addAll(members.keySet());
         hosts.addAll(met);
+        hosts.addAll(placed.keySet());
         SortedMap<String, List<String>> all = new TreeMap<>();
         for (String host : hosts) {
             LinkedHashSet<String> addresses = new LinkedHashSet<>();
@@ -271,6 +285,7 @@ public final class AddressBook {
             addresses.add(own == null ? "" : own.address);
             addresses.add(members.getOrDefault(host, ""));
             addresses.add(told.getOrDefault(host, ""));
+            addresses.add(placed.getOrDefault(host, ""));
             addresses.remove("");
             if (!addresses.isEmpty()) {
                 all.put(host, List.copyOf(addresses));

@@ -8,11 +8,13 @@ import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.runtime.CallbackExecutor;
 import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.replica.Replica;
+import io.flotilla.request.DistantProposal;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.spi.Transport;
@@ -128,6 +130,34 @@ public final class RemoteGroupRouter {
             searches.put(groupId, search);
             ask(groupId, search);
         }
+    }
+
+    /** Sends a proposal to the host that it names, or else to the leader of its group. */
+    public void route(DistantProposal distant) {
+        if (distant.toHost() == null) {
+            propose(distant.proposal());
+        } else {
+            forwarding.send(distant.proposal(), distant.toHost(), 0, limit);
+        }
+    }
+
+    /** Serves a host call from a peer on the pool for user code. It counts against the limit while it is queued. */
+    public void serve(Proposal call, GroupEvents events) {
+        long weight = ProposalBatcher.weight(call);
+        if (!limit.admit(weight)) {
+            call.completeExceptionally(new FlotillaException.Busy("too many host calls are queued; back off"));
+            return;
+        }
+        userCode.runOnPool(() -> {
+            limit.release(weight);
+            var unused = events.onCall(call, 0).whenComplete((answer, cause) -> {
+                if (cause == null) {
+                    call.answer(answer);
+                } else {
+                    call.completeExceptionally(cause);
+                }
+            });
+        });
     }
 
     /** Takes over a proposal whose local replica is gone, and which counts against no limit. */

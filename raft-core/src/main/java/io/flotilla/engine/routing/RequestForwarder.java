@@ -3,6 +3,7 @@ package io.flotilla.engine.routing;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.Routing;
+import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
@@ -109,15 +110,13 @@ public final class RequestForwarder {
             return;
         }
         long requestId = forwards.add(leaderHost, proposal, origin);
-        outbound.send(
-                leaderHost,
-                new HostRequest.Propose(
-                        requestId,
-                        proposal.groupId(),
-                        groupUid,
-                        timeoutMs(proposal),
-                        proposal.payload(),
-                        proposal.kind()));
+        HostRequest request = new HostRequest.Propose(
+                requestId, proposal.groupId(), groupUid, timeoutMs(proposal), proposal.payload(), proposal.kind());
+        if (proposal.kind() == GroupCall.HOST_KIND && peers.pins().isOwn(leaderHost)) {
+            accept(request, leaderHost);
+        } else {
+            outbound.send(leaderHost, request);
+        }
     }
 
     public void send(TransferRequest transfer, String leaderHost, ReplicaHandle origin) {
@@ -126,6 +125,20 @@ public final class RequestForwarder {
                 leaderHost,
                 new HostRequest.Transfer(
                         requestId, transfer.groupId(), origin.groupUid(), timeoutMs(transfer), transfer.target()));
+    }
+
+    /** Forwards a proposal past a replica that is installing a snapshot. Returns false if the request has to wait. */
+    public boolean bypass(Replica installing, Request request) {
+        String leaderHost = installing.hostOf(installing.raft().leaderId());
+        if (installing.failure() == null
+                && !leaderHost.isEmpty()
+                && !peers.pins().isOwn(leaderHost)
+                && request instanceof Proposal proposal
+                && proposal.routing() != Routing.LOCAL_ONLY) {
+            send(proposal, leaderHost, installing.handle());
+            return true;
+        }
+        return false;
     }
 
     public void send(PartRequest part, String host, ReplicaHandle origin) {
@@ -182,7 +195,7 @@ public final class RequestForwarder {
             fail(
                     request,
                     new FlotillaException.DeadlineExceeded(
-                            Outcome.UNKNOWN, "no response from the leader's host before the deadline"));
+                            Outcome.UNKNOWN, "no response from the other host before the deadline"));
         }
     }
 
@@ -210,6 +223,10 @@ public final class RequestForwarder {
 
     /** A replica here leads, or so that host believes. */
     public void accept(HostRequest request, String fromHost) {
+        if (request instanceof HostRequest.Propose call && call.kind() == GroupCall.HOST_KIND) {
+            place.accept(answered(call, fromHost));
+            return;
+        }
         Replica replica = groups.find(request.groupId(), request.groupUid());
         boolean needsLeader = request instanceof HostRequest.Propose || request instanceof HostRequest.Transfer;
         if (replica == null || (needsLeader && replica.failure() != null)) {
@@ -239,7 +256,8 @@ public final class RequestForwarder {
         }
     }
 
-    private void accept(HostRequest.Propose propose, String fromHost, ReplicaHandle handle) {
+    /** Returns a local proposal whose result is sent to the peer. */
+    private Proposal answered(HostRequest.Propose propose, String fromHost) {
         Proposal proposal = new Proposal(
                 propose.groupId(),
                 propose.kind(),
@@ -247,10 +265,11 @@ public final class RequestForwarder {
                 timeoutNs(propose),
                 Routing.LOCAL_ONLY,
                 metrics.now());
-        received++;
-        serving.incrementAndGet();
+        int counted = propose.kind() == GroupCall.HOST_KIND ? 0 : 1; // a drain does not wait for host calls
+        received += counted;
+        serving.addAndGet(counted);
         var unused = proposal.whenComplete((result, cause) -> {
-            serving.decrementAndGet();
+            serving.addAndGet(-counted);
             if (cause != null) {
                 refuse(propose, fromHost, cause);
             } else if (result.data() != null && result.data().length > RequestCodec.MAX_RESULT_BYTES) {
@@ -268,6 +287,11 @@ public final class RequestForwarder {
                                 propose.requestId(), result.index(), result.term(), result.value(), result.data()));
             }
         });
+        return proposal;
+    }
+
+    private void accept(HostRequest.Propose propose, String fromHost, ReplicaHandle handle) {
+        Proposal proposal = answered(propose, fromHost);
         int headerLength = propose.kind() == EntryKind.COMMAND ? 0 : SessionEntry.HEADER_LENGTH;
         if (propose.payload().length > Limits.MAX_PAYLOAD_BYTES + headerLength) {
             proposal.completeExceptionally(
@@ -299,7 +323,7 @@ public final class RequestForwarder {
 
     /** Whoever completes a request answers it, on any thread: the answer leaves with this turn of the worker, or else with the next. */
     private void answer(String fromHost, HostResponse response) {
-        if (outbound.isInTurn()) {
+        if (outbound.isInTurn() && !peers.pins().isOwn(fromHost)) {
             outbound.send(fromHost, response);
         } else {
             inbox.report(new WorkerEvent.Answer(fromHost, response));
@@ -308,5 +332,14 @@ public final class RequestForwarder {
 
     private static long timeoutNs(HostRequest request) {
         return TimeUnit.MILLISECONDS.toNanos(request.timeoutMs());
+    }
+
+    /** Delivers a response that was produced outside the worker's turn, or for a call of this host to itself. */
+    public void onAnswer(WorkerEvent.Answer answer) {
+        if (peers.pins().isOwn(answer.hostId())) {
+            onResponse(answer.response(), answer.hostId());
+        } else {
+            outbound.send(answer.hostId(), answer.response());
+        }
     }
 }

@@ -11,6 +11,7 @@ public final class Counters implements RaftObserver {
     private final AtomicLong campaigns = new AtomicLong();
     private final AtomicLong leaderChanges = new AtomicLong();
     private final AtomicLong ignored = new AtomicLong();
+    private final AtomicLong logBytes = new AtomicLong();
     private final AtomicLong writeBatches = new AtomicLong();
     private final AtomicLong snapshots = new AtomicLong();
     private volatile int suspended;
@@ -55,6 +56,10 @@ public final class Counters implements RaftObserver {
         increment(snapshots);
     }
 
+    public void onLogBytes(long bytes) {
+        logBytes.lazySet(logBytes.get() + bytes);
+    }
+
     public void onWriteBatch() {
         increment(writeBatches);
     }
@@ -91,6 +96,7 @@ public final class Counters implements RaftObserver {
     /** Adds the counters to {@code totals}, by name. */
     public void addTo(Map<String, Long> totals) {
         totals.merge("read_rounds", readRounds(), Long::sum);
+        totals.merge("log_bytes", logBytes.get(), Long::sum);
         totals.merge("campaigns", campaigns(), Long::sum);
         totals.merge("leader_changes", leaderChanges(), Long::sum);
         totals.merge("inputs_ignored", ignored(), Long::sum);

@@ -170,6 +170,17 @@ final class Journal {
         }
     }
 
+    /** Commits empty batches until that frees nothing more. */
+    void reclaim() throws LogDbException {
+        long before = Long.MAX_VALUE;
+        while (chunks.firstDead() != null || (compactor.isDue() && chunks.roomBytes() < before)) {
+            if (chunks.firstDead() == null) {
+                before = chunks.roomBytes();
+            }
+            commit(new WriteBatch());
+        }
+    }
+
     private void commit(WriteBatch batch) throws LogDbException {
         try {
             SmallRecords.check(key, batch.records());

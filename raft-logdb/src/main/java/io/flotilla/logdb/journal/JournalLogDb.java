@@ -75,6 +75,14 @@ public final class JournalLogDb implements LogDb {
         }
     }
 
+    /** Frees unused chunks and repacks sparse ones, which otherwise happens only along with writes. Blocks. */
+    public void reclaim() throws LogDbException {
+        synchronized (writing) {
+            checkUsable();
+            journal.reclaim();
+        }
+    }
+
     @Override
     public List<EntryBlock> read(ReplicaKey key, long low, long high, int maxBytes) throws LogDbException {
         checkUsable();

@@ -1,0 +1,196 @@
+package io.flotilla.host;
+
+import io.flotilla.ConsistencyReport;
+import io.flotilla.FlotillaException;
+import io.flotilla.HostCalls;
+import io.flotilla.Outcome;
+import io.flotilla.StateHash;
+import io.flotilla.engine.Engine;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.Member;
+import io.flotilla.model.Membership;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Request;
+import io.flotilla.rsm.Markers;
+import io.flotilla.rsm.ReplicaMachine;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Both sides of {@link io.flotilla.Groups#checkConsistency}. The coordinator tells each replica a random token,
+ * proposes a {@linkplain Markers marker} with that token, and collects the hashes. Thread safe.
+ */
+final class ConsistencyChecks {
+    /** Request: group id, token and timeout in nanoseconds. */
+    private static final String EXPECT = "flotilla.check.expect";
+    /** Request: token. Answer: log index, then the hash. */
+    private static final String COLLECT = "flotilla.check.collect";
+
+    private static final long EXPECT_NS = 2_000_000_000L;
+    private static final int MAX_PROBES = 1024;
+    private static final int MAX_HASH_BYTES = 64;
+
+    private final Engine engine;
+    private final RequestAdmission requests;
+    private final GroupCalls calls;
+    private final HostCalls hosts;
+    /** By token. Guarded by {@code this}. */
+    private final Map<Long, Probe> probes = new TreeMap<>();
+
+    ConsistencyChecks(Engine engine, RequestAdmission requests, GroupCalls calls, HostCalls hosts) {
+        this.engine = engine;
+        this.requests = requests;
+        this.calls = calls;
+        this.hosts = hosts;
+        hosts.register(EXPECT, request -> expect(ByteBuffer.wrap(request)));
+        hosts.register(COLLECT, request -> collect(ByteBuffer.wrap(request).getLong()));
+    }
+
+    CompletableFuture<ConsistencyReport> check(long groupId, Duration timeout) {
+        long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
+        return Futures.then(
+                calls.useFeature(groupId, GroupFeatures.SESSIONS, 0, timeout)
+                        .thenCompose(nothing -> calls.membership(groupId, until(deadlineNs))),
+                entry -> check(groupId, entry.membership(), deadlineNs));
+    }
+
+    private CompletableFuture<ConsistencyReport> check(long groupId, Membership membership, long deadlineNs) {
+        long token = calls.nextToken();
+        long leftNs = until(deadlineNs).toNanos();
+        byte[] expect = ByteBuffer.allocate(3 * Long.BYTES)
+                .putLong(groupId)
+                .putLong(token)
+                .putLong(leftNs)
+                .array();
+        byte[] collect = ByteBuffer.allocate(Long.BYTES).putLong(token).array();
+        SortedMap<String, CompletableFuture<byte[]>> answers = new TreeMap<>();
+        membership.members().values().stream()
+                .filter(member -> !member.witness())
+                .map(Member::hostId)
+                .distinct()
+                .forEach(host -> answers.put(
+                        host, hosts.call(host, EXPECT, expect, Duration.ofNanos(Math.min(EXPECT_NS, leftNs / 2)))));
+        return Futures.settled(answers.values())
+                .thenCompose(all -> new RetriedProposal(
+                                requests,
+                                groupId,
+                                EntryKind.SESSION,
+                                Markers.entry(token),
+                                RetriedProposal.Effect.READ_ONLY)
+                        .start(until(deadlineNs).toNanos()))
+                .thenCompose(marked -> {
+                    answers.replaceAll((host, expected) ->
+                            expected.thenCompose(nothing -> hosts.call(host, COLLECT, collect, until(deadlineNs))));
+                    return Futures.settled(answers.values());
+                })
+                .thenApply(all -> report(groupId, answers));
+    }
+
+    private static ConsistencyReport report(long groupId, Map<String, CompletableFuture<byte[]>> answers) {
+        // A retry can append the marker twice, and a replica may have skipped the first by installing a snapshot.
+        long index = answers.values().stream()
+                .filter(answer -> !answer.isCompletedExceptionally())
+                .mapToLong(answer -> ByteBuffer.wrap(answer.join()).getLong())
+                .min()
+                .orElse(0);
+        SortedMap<String, String> hashes = new TreeMap<>();
+        SortedMap<String, String> failures = new TreeMap<>();
+        answers.forEach((host, answer) -> {
+            try {
+                byte[] bytes = answer.join();
+                if (ByteBuffer.wrap(bytes).getLong() == index) {
+                    hashes.put(host, HexFormat.of().formatHex(bytes, Long.BYTES, bytes.length));
+                } else {
+                    failures.put(host, "it was hashed at another index; check again");
+                }
+            } catch (CompletionException e) {
+                failures.put(host, String.valueOf(Futures.typed(e).getMessage()));
+            }
+        });
+        return new ConsistencyReport(groupId, index, hashes, failures);
+    }
+
+    private Duration until(long deadlineNs) {
+        return Duration.ofNanos(deadlineNs - requests.nowNs());
+    }
+
+    private synchronized CompletableFuture<byte[]> expect(ByteBuffer request) {
+        ReplicaHandle handle = requests.fullReplica(request.getLong());
+        long token = request.getLong();
+        if (!handle.status().isActive()) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED, "the replica is not active: " + handle.words(), null);
+        }
+        probes.values().removeIf(Probe::isExpired);
+        if (probes.size() >= MAX_PROBES) {
+            throw new FlotillaException.Busy(MAX_PROBES + " consistency checks are already running");
+        }
+        Probe probe =
+                new Probe(handle.machine(), requests.nowNs() + Request.timeoutNs(Duration.ofNanos(request.getLong())));
+        probes.put(token, probe);
+        handle.machine().atMarker(token, probe);
+        return CompletableFuture.completedFuture(new byte[0]);
+    }
+
+    private synchronized CompletableFuture<byte[]> collect(long token) {
+        Probe probe = probes.remove(token);
+        if (probe == null) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED, "the check timed out, or the host restarted during it", null);
+        }
+        return probe.answer;
+    }
+
+    /** One replica's part in one check. */
+    private final class Probe implements Markers.Action {
+        private final ReplicaMachine machine;
+        private final long deadlineNs;
+        private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
+
+        Probe(ReplicaMachine machine, long deadlineNs) {
+            this.machine = machine;
+            this.deadlineNs = deadlineNs;
+        }
+
+        @Override
+        public boolean isExpired() {
+            return requests.nowNs() - deadlineNs >= 0 || machine.isStopping();
+        }
+
+        @Override
+        public void run(long index) {
+            try {
+                Object state = machine.lookup(StateHash.QUERY);
+                if (!(state instanceof StateHash) || !engine.runBlocking(() -> finish(index, state))) {
+                    finish(index, state);
+                }
+            } catch (Throwable e) { // whatever user code throws
+                answer.completeExceptionally(new FlotillaException.LookupFailed(e));
+            }
+        }
+
+        private void finish(long index, @Nullable Object state) {
+            try {
+                Object result = state instanceof StateHash view ? view.compute(this::isExpired) : state;
+                if (!(result instanceof byte[] hash) || hash.length == 0 || hash.length > MAX_HASH_BYTES) {
+                    throw new IllegalStateException(
+                            "it must answer StateHash.QUERY with a StateHash or 1 to " + MAX_HASH_BYTES + " bytes");
+                }
+                answer.complete(ByteBuffer.allocate(Long.BYTES + hash.length)
+                        .putLong(index)
+                        .put(hash)
+                        .array());
+            } catch (Throwable e) { // whatever user code throws
+                answer.completeExceptionally(new FlotillaException.LookupFailed(e));
+            }
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.placement.PlacementConfig;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes a configuration for the metadata group's log and snapshots, and for each host's cached copy. Big-endian,
+ * with strings as in {@link DataOutputStream#writeUTF}. No bytes stand for no configuration.
+ *
+ * <pre>
+ * u8 format, i64 version, i64 firstGroup, i32 groups, i32 replicas
+ * i32 count, then per host: id, address, zone, u8 leaving
+ * i32 count, then per pin: i64 group, u8 count, host ids
+ * i32 maxMoves, i32 maxMovesPerHost, i32 maxTransfers, i64 replaceAfter in milliseconds
+ * </pre>
+ */
+final class ConfigCodec {
+    private static final int FORMAT = 1;
+
+    private ConfigCodec() {}
+
+    static byte[] encode(PlacementConfig config) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (DataOutputStream out = new DataOutputStream(bytes)) {
+            out.writeByte(FORMAT);
+            out.writeLong(config.version());
+            out.writeLong(config.firstGroup());
+            out.writeInt(config.groups());
+            out.writeInt(config.replicas());
+            out.writeInt(config.hosts().size());
+            for (Map.Entry<String, PlacementConfig.Host> host : config.hosts().entrySet()) {
+                out.writeUTF(host.getKey());
+                out.writeUTF(host.getValue().address());
+                out.writeUTF(host.getValue().zone());
+                out.writeBoolean(host.getValue().leaving());
+            }
+            out.writeInt(config.pins().size());
+            for (Map.Entry<Long, List<String>> pin : config.pins().entrySet()) {
+                out.writeLong(pin.getKey());
+                out.writeByte(pin.getValue().size());
+                for (String host : pin.getValue()) {
+                    out.writeUTF(host);
+                }
+            }
+            PlacementConfig.Balancing limits = config.balancing();
+            out.writeInt(limits.maxMoves());
+            out.writeInt(limits.maxMovesPerHost());
+            out.writeInt(limits.maxTransfers());
+            out.writeLong(limits.replaceAfter().toMillis());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    static @Nullable PlacementConfig decode(byte @Nullable [] bytes) {
+        if (bytes == null || bytes.length == 0) {
+            return null;
+        }
+        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
+            if (in.readByte() != FORMAT) {
+                throw new IOException("its format is " + bytes[0] + ", not " + FORMAT + "; upgrade this host");
+            }
+            long version = in.readLong();
+            long firstGroup = in.readLong();
+            int groups = in.readInt();
+            int replicas = in.readInt();
+            SortedMap<String, PlacementConfig.Host> hosts = new TreeMap<>();
+            for (int left = in.readInt(); left > 0; left--) {
+                hosts.put(in.readUTF(), new PlacementConfig.Host(in.readUTF(), in.readUTF(), in.readBoolean()));
+            }
+            SortedMap<Long, List<String>> pins = new TreeMap<>();
+            for (int left = in.readInt(); left > 0; left--) {
+                List<String> pinned = new ArrayList<>();
+                pins.put(in.readLong(), pinned);
+                for (int count = in.readByte(); count > 0; count--) {
+                    pinned.add(in.readUTF());
+                }
+            }
+            return new PlacementConfig(
+                    version,
+                    firstGroup,
+                    groups,
+                    replicas,
+                    hosts,
+                    pins,
+                    new PlacementConfig.Balancing(
+                            in.readInt(), in.readInt(), in.readInt(), Duration.ofMillis(in.readLong())));
+        } catch (IOException e) {
+            throw new FlotillaException.InvalidRequest("the placement configuration cannot be read: " + e, e);
+        }
+    }
+
+    /** The version of an encoded configuration; 0 for none. */
+    static long version(byte[] bytes) {
+        return bytes.length <= Long.BYTES ? 0 : ByteBuffer.wrap(bytes).getLong(1);
+    }
+}

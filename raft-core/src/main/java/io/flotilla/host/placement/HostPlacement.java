@@ -1,0 +1,189 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Routing;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.host.Futures;
+import io.flotilla.host.HostAssembly;
+import io.flotilla.host.ReplicaStarter;
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.EngineThreads;
+import io.flotilla.spi.EngineAgent;
+import io.flotilla.spi.WriteBatch;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Implements {@link Placement}, and keeps this host's durable copy of the configuration. Thread safe. */
+public final class HostPlacement implements Placement {
+    private static final Logger LOG = LoggerFactory.getLogger(HostPlacement.class);
+    private static final String RECORD_KEY = "placement";
+    /** A host that is not polled for this long reads the configuration itself: it may have been removed. */
+    private static final long UNPOLLED_NS = 5_000_000_000L;
+
+    private final HostAssembly host;
+    private final String self;
+    private volatile @Nullable PlacementConfig cached;
+    /** Another host has shown a different version. */
+    private volatile boolean outdated;
+
+    private volatile long polledNs;
+
+    public HostPlacement(HostAssembly host, Map<String, byte[]> records) {
+        this.host = host;
+        this.self = host.engine.identity().hostId();
+        this.cached = ConfigCodec.decode(records.get(RECORD_KEY));
+        this.polledNs = host.engine.clock().nanoTime();
+    }
+
+    /** Starts the recorded metadata replica, and returns the driver for the caller to run. */
+    public EngineAgent start() {
+        PlacementConfig known = cached;
+        if (known != null) {
+            dial(known);
+        }
+        host.groups
+                .startAll(group -> group == METADATA_GROUP ? MetadataMachine.FACTORY : null)
+                .forEach((group, failure) -> LOG.error("the metadata replica cannot be started", failure));
+        host.hostCalls.register(Survey.SERVICE, request -> report(ByteBuffer.wrap(request)));
+        return new PlacementDriver(host, this);
+    }
+
+    private CompletableFuture<byte[]> report(ByteBuffer request) {
+        String failure = host.engine.failure();
+        if (failure != null) {
+            throw ReplicaStarter.takesNoPart(self, failure);
+        }
+        long version = request.getLong();
+        if (version != 0) {
+            polledNs = host.engine.clock().nanoTime();
+            outdated = version != version();
+        }
+        return CompletableFuture.completedFuture(
+                HostReport.encodePage(host.engine, host.replicas.all(), request.getLong()));
+    }
+
+    @Override
+    public synchronized void bootstrap(Collection<String> hostIds) {
+        EngineThreads.requireOutside("Placement.bootstrap");
+        List<String> sorted = hostIds.stream().sorted().toList();
+        if (sorted.contains(self) && !host.lifecycle.wasEverHere(METADATA_GROUP)) {
+            SortedMap<Long, String> members = new TreeMap<>();
+            sorted.forEach(id -> members.put(members.size() + 1L, id));
+            host.lifecycle.start(
+                    GroupConfig.founding(METADATA_GROUP, sorted.indexOf(self) + 1L, members), MetadataMachine.FACTORY);
+        }
+    }
+
+    @Override
+    public @Nullable PlacementConfig cached() {
+        return cached;
+    }
+
+    @Override
+    public CompletableFuture<@Nullable PlacementConfig> read(Duration timeout) {
+        long before = version();
+        return Futures.map(host.calls.query(METADATA_GROUP, new byte[0], false, timeout), answer -> {
+            PlacementConfig config = ConfigCodec.decode(answer.data());
+            if (config != null) {
+                learn(config, before);
+            }
+            return config;
+        });
+    }
+
+    @Override
+    public CompletableFuture<PlacementConfig> update(PlacementConfig next, Duration timeout) {
+        long startNs = host.engine.clock().nanoTime();
+        return Futures.then(read(timeout), current -> {
+            long version = current == null ? 0 : current.version();
+            if (version != next.version()) {
+                throw new FlotillaException.ConfigChanged(next.version(), version);
+            }
+            SortedMap<String, PlacementConfig.Host> hosts = new TreeMap<>(next.hosts());
+            if (current != null) {
+                current.hosts().forEach((id, omitted) -> hosts.putIfAbsent(id, omitted.withLeaving(true)));
+            }
+            return replace(
+                    next.withHosts(hosts),
+                    timeout.minusNanos(host.engine.clock().nanoTime() - startNs));
+        });
+    }
+
+    CompletableFuture<PlacementConfig> replace(PlacementConfig next, Duration timeout) {
+        PlacementConfig stored = next.withVersion(next.version() + 1);
+        byte[] bytes = ConfigCodec.encode(stored);
+        return host.requests
+                .propose(METADATA_GROUP, bytes.length, bytes, null, 0, timeout, Routing.FORWARD)
+                .thenApply(result -> {
+                    if (result.value() != next.version()) {
+                        throw new FlotillaException.ConfigChanged(next.version(), result.value());
+                    }
+                    learn(stored, next.version());
+                    return stored;
+                });
+    }
+
+    @Override
+    public CompletableFuture<ClusterView> observe(Duration timeout) {
+        return observe(0, timeout);
+    }
+
+    /** The driver passes its configuration version, so that hosts notice when theirs is out of date. */
+    CompletableFuture<ClusterView> observe(long version, Duration timeout) {
+        PlacementConfig known = cached;
+        Set<String> hosts =
+                new TreeSet<>(known == null ? List.of(self) : known.hosts().keySet());
+        return Futures.relay(
+                new Survey(host.hostCalls, host.engine::runOnPool, version, timeout).ask(hosts), new CallerFuture<>());
+    }
+
+    /** Whether this host should read the configuration now. Resets the conditions. */
+    boolean takeRefresh(long nowNs) {
+        boolean due = outdated || (cached != null && nowNs - polledNs > UNPOLLED_NS);
+        if (due) {
+            outdated = false;
+            polledNs = nowNs;
+        }
+        return due;
+    }
+
+    long version() {
+        PlacementConfig known = cached;
+        return known == null ? 0 : known.version();
+    }
+
+    /** An older version is accepted only if nothing was learned during the read: the metadata group was then repaired. */
+    private synchronized void learn(PlacementConfig config, long versionBefore) {
+        if ((config.version() > version() || versionBefore == version()) && !config.equals(cached)) {
+            cached = config;
+            dial(config);
+            LOG.info(
+                    "placement configuration {}: replicas {}, {} hosts",
+                    config.version(),
+                    config.replicas(),
+                    config.hosts().size());
+            var unused = host.engine.saveRecord(
+                    METADATA_GROUP, new WriteBatch.RecordWrite(RECORD_KEY, ConfigCodec.encode(config)));
+        }
+    }
+
+    private void dial(PlacementConfig config) {
+        Map<String, String> addresses = new TreeMap<>();
+        config.hosts().forEach((id, each) -> addresses.put(id, each.address()));
+        host.engine.addresses().onPlacement(addresses);
+    }
+}

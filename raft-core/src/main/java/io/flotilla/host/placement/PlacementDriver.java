@@ -1,0 +1,208 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.host.HostAssembly;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.model.MembershipEdit;
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.Move;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.placement.Planner;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.spi.EngineAgent;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the planner's moves while this host leads the metadata group. Runs on its own thread.
+ *
+ * <p>A round observes the memberships first and then reads the configuration linearizably. Each move is conditional on
+ * the observed membership index. If a successor has changed the group since, the move fails; if it did so before, the
+ * configuration is at least as new as the successor's. So a deposed driver cannot undo its successor's work. A move
+ * that has begun is recorded in the group's own membership, and continues without any driver.
+ */
+final class PlacementDriver implements EngineAgent {
+    private static final Logger LOG = LoggerFactory.getLogger(PlacementDriver.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final long TICK_NS = 100_000_000L;
+    private static final long IDLE_NS = 1_000_000_000L;
+    /** A round visits every replica, so a larger cluster is polled less often. */
+    private static final long IDLE_NS_PER_GROUP = 200_000L;
+
+    private record Round(ClusterView view, @Nullable PlacementConfig config) {}
+
+    private final HostAssembly host;
+    private final HostPlacement placement;
+    private final Map<String, Long> downSinceNs = new TreeMap<>();
+    private final List<CompletableFuture<?>> inFlight = new ArrayList<>();
+    private @Nullable CompletableFuture<Round> round;
+    private long tickAtNs;
+    private long roundAtNs;
+    private long plannedVersion;
+
+    PlacementDriver(HostAssembly host, HostPlacement placement) {
+        this.host = host;
+        this.placement = placement;
+        tickAtNs = host.engine.clock().nanoTime();
+        roundAtNs = tickAtNs;
+    }
+
+    @Override
+    public String roleName() {
+        return "placement";
+    }
+
+    @Override
+    public long nextDeadlineNs() {
+        return tickAtNs;
+    }
+
+    @Override
+    public int doWork() {
+        long nowNs = host.engine.clock().nanoTime();
+        if (nowNs - tickAtNs >= 0) {
+            tickAtNs = nowNs + TICK_NS;
+            inFlight.removeIf(CompletableFuture::isDone);
+            try {
+                if (inFlight.isEmpty()) {
+                    advance(nowNs);
+                }
+            } catch (RuntimeException e) {
+                LOG.warn("placement skips a round: {}", e.toString());
+            }
+        }
+        return 0;
+    }
+
+    private void advance(long nowNs) {
+        ReplicaHandle metadata = host.replicas.get(Placement.METADATA_GROUP);
+        CompletableFuture<Round> finished = round;
+        round = null;
+        if (metadata == null
+                || !metadata.status().isActive()
+                || metadata.leader().replicaId() != metadata.config().replicaId()) {
+            downSinceNs.clear();
+            if (placement.takeRefresh(nowNs)) {
+                inFlight.add(placement.read(TIMEOUT));
+            }
+        } else if (finished != null) {
+            act(finished.join(), nowNs);
+        } else if (nowNs - roundAtNs >= 0 || plannedVersion != placement.version()) {
+            roundAtNs = nowNs + IDLE_NS;
+            plannedVersion = placement.version();
+            round = placement
+                    .observe(plannedVersion, TIMEOUT)
+                    .thenCompose(view -> placement.read(TIMEOUT).thenApply(config -> new Round(view, config)));
+            inFlight.add(round);
+        }
+    }
+
+    private void act(Round observed, long nowNs) {
+        PlacementConfig config = observed.config;
+        if (config == null
+                || !observed.view.hosts().keySet().containsAll(config.hosts().keySet())) {
+            return;
+        }
+        ClusterView view = withDowntimes(observed.view, nowNs);
+        List<Move> moves = Planner.plan(config, view);
+        start(moves, config, view);
+        dropEmptyHosts(config, view);
+        roundAtNs = inFlight.isEmpty()
+                ? nowNs + IDLE_NS + IDLE_NS_PER_GROUP * view.groups().size()
+                : nowNs;
+    }
+
+    private ClusterView withDowntimes(ClusterView view, long nowNs) {
+        downSinceNs
+                .keySet()
+                .removeIf(
+                        id -> view.hosts().getOrDefault(id, ClusterView.Host.UP).up());
+        SortedMap<String, ClusterView.Host> hosts = new TreeMap<>(view.hosts());
+        hosts.replaceAll((id, state) -> state.up()
+                ? state
+                : ClusterView.Host.down(Duration.ofNanos(nowNs - downSinceNs.computeIfAbsent(id, key -> nowNs))));
+        return new ClusterView(hosts, view.groups());
+    }
+
+    private void start(List<Move> moves, PlacementConfig config, ClusterView view) {
+        PlacementConfig.Balancing limits = config.balancing();
+        Set<Long> planned = new TreeSet<>();
+        moves.forEach(move -> planned.add(move.groupId()));
+        Map<String, Integer> busy = new TreeMap<>();
+        int moving = 0;
+        for (ClusterView.Group group : view.groups()) {
+            // Moves that are stuck without a quorum, or are about to be replaced, must not use up the limits.
+            if (group.isMoving() && !group.leader().isEmpty() && !planned.contains(group.groupId())) {
+                moving++;
+                group.replicas().stream()
+                        .filter(ClusterView.Replica::isMoving)
+                        .map(ClusterView.Replica::hostId)
+                        .distinct()
+                        .forEach(id -> busy.merge(id, 1, Integer::sum));
+            }
+        }
+        for (Move move : moves) {
+            if (move.reason() == Move.Reason.LEADER) {
+                if (moving == 0 && inFlight.size() < limits.maxTransfers()) {
+                    inFlight.add(host.calls.transfer(move.groupId(), move.to().get(0), TIMEOUT));
+                }
+                continue;
+            }
+            List<String> working = move.changedHosts().stream()
+                    .filter(id -> !downSinceNs.containsKey(id))
+                    .toList();
+            if (moving < limits.maxMoves()
+                    && working.stream().allMatch(id -> busy.getOrDefault(id, 0) < limits.maxMovesPerHost())) {
+                moving++;
+                working.forEach(id -> busy.merge(id, 1, Integer::sum));
+                reconfigure(move);
+            }
+        }
+    }
+
+    private void reconfigure(Move move) {
+        LOG.info(
+                "moving group {} from {} to {} ({})",
+                move.groupId() == Placement.METADATA_GROUP ? "metadata" : move.groupId(),
+                move.from(),
+                move.to(),
+                move.reason());
+        SortedMap<String, MemberSpec> target = new TreeMap<>();
+        move.to().forEach(id -> target.put(id, MemberSpec.voter("")));
+        // A timeout leaves the change pending, and the next round sees it.
+        inFlight.add(
+                host.calls.change(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), TIMEOUT));
+    }
+
+    private void dropEmptyHosts(PlacementConfig config, ClusterView view) {
+        Set<String> empty = new TreeSet<>();
+        config.hosts().forEach((id, each) -> {
+            if (each.leaving()) {
+                empty.add(id);
+            }
+        });
+        // A group that nobody reported either does not exist yet, or is only on hosts that are down.
+        if (view.groups().stream()
+                        .filter(group -> config.manages(group.groupId()))
+                        .count()
+                < config.groups()) {
+            empty.removeAll(downSinceNs.keySet());
+        }
+        view.groups().forEach(group -> group.replicas().forEach(replica -> empty.remove(replica.hostId())));
+        if (!empty.isEmpty()) {
+            Map<String, PlacementConfig.Host> remaining = new TreeMap<>(config.hosts());
+            remaining.keySet().removeAll(empty);
+            inFlight.add(placement.replace(config.withHosts(remaining), TIMEOUT));
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.HostCalls;
+import io.flotilla.ReplicaRole;
+import io.flotilla.host.Futures;
+import io.flotilla.placement.ClusterView;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BinaryOperator;
+
+/** One poll of all hosts, merged into a {@link ClusterView}. Its stages run one after another. */
+final class Survey {
+    /** Request: the caller's configuration version, and the first group id of the page. */
+    static final String SERVICE = "flotilla.placement.report";
+
+    private static final Comparator<HostReport.Row> AUTHORITY = Comparator.<HostReport.Row>comparingLong(
+                    row -> row.state() == ReplicaRole.LEADER ? row.term() : 0)
+            .thenComparingLong(HostReport.Row::membershipIndex);
+
+    private final HostCalls calls;
+    private final Executor executor;
+    private final long version;
+    private final Duration timeout;
+    private final SortedMap<String, CompletableFuture<HostReport>> asked = new TreeMap<>();
+    private final SortedMap<String, HostReport> reports = new TreeMap<>();
+    /** The most authoritative report of each group. */
+    private final SortedMap<Long, HostReport.Row> groups = new TreeMap<>();
+
+    /** Decoding and merging run on {@code executor}, because they take long with many groups. */
+    Survey(HostCalls calls, Executor executor, long version, Duration timeout) {
+        this.calls = calls;
+        this.executor = executor;
+        this.version = version;
+        this.timeout = timeout;
+    }
+
+    /** Asks these hosts, then the members of their groups that were not asked yet. */
+    CompletableFuture<ClusterView> ask(Collection<String> hosts) {
+        hosts.forEach(host -> asked.put(host, fetch(host, new HostReport(), Long.MIN_VALUE)));
+        return Futures.settled(asked.values())
+                .thenComposeAsync(
+                        all -> {
+                            asked.forEach((host, answer) -> {
+                                if (!answer.isCompletedExceptionally()
+                                        && reports.putIfAbsent(host, answer.join()) == null) {
+                                    answer.join()
+                                            .rows
+                                            .forEach((group, row) ->
+                                                    groups.merge(group, row, BinaryOperator.maxBy(AUTHORITY)));
+                                }
+                            });
+                            Set<String> more = new TreeSet<>();
+                            groups.values().forEach(row -> row.members().forEach(member -> more.add(member.hostId())));
+                            more.removeAll(asked.keySet());
+                            return more.isEmpty() ? CompletableFuture.completedFuture(view()) : ask(more);
+                        },
+                        executor);
+    }
+
+    private CompletableFuture<HostReport> fetch(String host, HostReport report, long firstGroup) {
+        byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(version)
+                .putLong(firstGroup)
+                .array();
+        return calls.call(host, SERVICE, request, timeout)
+                .thenComposeAsync(
+                        page -> report.addPage(page)
+                                ? fetch(host, report, report.rows.lastKey() + 1)
+                                : CompletableFuture.completedFuture(report),
+                        executor);
+    }
+
+    private ClusterView view() {
+        SortedMap<String, ClusterView.Host> hosts = new TreeMap<>();
+        asked.keySet().forEach(host -> hosts.put(host, ClusterView.Host.down(Duration.ZERO)));
+        reports.forEach(
+                (host, report) -> hosts.put(host, new ClusterView.Host(true, report.acceptsLeaders, Duration.ZERO)));
+        return new ClusterView(
+                hosts,
+                groups.entrySet().stream()
+                        .map(group -> group(group.getKey(), group.getValue()))
+                        .toList());
+    }
+
+    private ClusterView.Group group(long groupId, HostReport.Row best) {
+        String leader = "";
+        List<ClusterView.Replica> replicas = new ArrayList<>();
+        for (HostReport.Peer member : best.members()) {
+            HostReport report = reports.get(member.hostId());
+            HostReport.Row own = report == null ? null : report.rows.get(groupId);
+            own = own != null && own.replicaId() == member.replicaId() ? own : null;
+            replicas.add(new ClusterView.Replica(
+                    member.hostId(),
+                    member.role(),
+                    member.target(),
+                    member.lost(),
+                    own == null ? null : own.state(),
+                    own == null ? 0 : own.appliedIndex()));
+            if (best.state() == ReplicaRole.LEADER && best.replicaId() == member.replicaId()) {
+                leader = member.hostId();
+            }
+        }
+        return new ClusterView.Group(
+                groupId, leader, best.term(), best.membershipIndex(), best.commitIndex(), replicas);
+    }
+}

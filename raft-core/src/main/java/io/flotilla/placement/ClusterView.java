@@ -1,0 +1,80 @@
+package io.flotilla.placement;
+
+import io.flotilla.ReplicaRole;
+import io.flotilla.model.MemberRole;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where replicas are, as the hosts have reported it at slightly different times. Immutable.
+ *
+ * @param hosts every host that was asked, by id
+ * @param groups every group of which some host reported a replica, ordered by id
+ */
+public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
+    public ClusterView {
+        hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
+        groups = List.copyOf(groups);
+    }
+
+    /**
+     * The state of a host.
+     *
+     * @param up whether it answered
+     * @param acceptsLeaders false if it is down, is draining or has a full disk
+     * @param downFor for how long the metadata leader has seen it down; zero in views from other hosts
+     */
+    public record Host(boolean up, boolean acceptsLeaders, Duration downFor) {
+        /** A healthy host. */
+        public static final Host UP = new Host(true, true, Duration.ZERO);
+
+        /** Returns a host that has been down for this long. */
+        public static Host down(Duration time) {
+            return new Host(false, false, time);
+        }
+    }
+
+    /**
+     * The state of a group, according to its leader or else to the replica with the newest membership.
+     *
+     * @param leader the leader's host; empty if no host reported that it leads
+     * @param membershipIndex the log index of the membership that {@code replicas} describes
+     */
+    public record Group(
+            long groupId, String leader, long term, long membershipIndex, long commitIndex, List<Replica> replicas) {
+        public Group {
+            replicas = List.copyOf(replicas);
+        }
+
+        /** Returns whether a membership change is in progress. */
+        public boolean isMoving() {
+            return replicas.stream().anyMatch(Replica::isMoving);
+        }
+    }
+
+    /**
+     * A member of a group.
+     *
+     * @param role its role in the membership
+     * @param target its role after the change in progress
+     * @param lost whether its host has come back with another disk
+     * @param state what its host reported; null if the host is down or does not run this replica
+     * @param appliedIndex what its host reported; otherwise 0
+     */
+    public record Replica(
+            String hostId,
+            MemberRole role,
+            MemberRole target,
+            boolean lost,
+            @Nullable ReplicaRole state,
+            long appliedIndex) {
+        /** Returns whether it is joining or leaving. */
+        public boolean isMoving() {
+            return role != target || role == MemberRole.LEAVING;
+        }
+    }
+}

@@ -1,0 +1,189 @@
+package io.flotilla.placement;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.config.Limits;
+import io.flotilla.model.AdvertisedAddress;
+import io.flotilla.model.HostIds;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Where groups should be. Immutable. Constructors throw {@link FlotillaException.InvalidRequest} for a configuration
+ * that cannot be satisfied.
+ *
+ * @param version incremented by each update; 0 for a configuration that is not stored yet
+ * @param firstGroup the lowest managed group id, at least 0
+ * @param groups the number of managed groups, 1 to 1,000,000; their ids are consecutive
+ * @param replicas voters per group, 1 to 31; 0 for one on every host
+ * @param hosts by host id
+ * @param pins the exact hosts of some groups, by group id. A pin overrides {@code replicas}, zones and replacement
+ * @param balancing limits on automatic moves
+ */
+public record PlacementConfig(
+        long version,
+        long firstGroup,
+        int groups,
+        int replicas,
+        SortedMap<String, Host> hosts,
+        SortedMap<Long, List<String>> pins,
+        Balancing balancing) {
+    private static final int MAX_GROUPS = 1_000_000;
+
+    /**
+     * A host that can hold replicas.
+     *
+     * @param address {@code host:port}; empty if all hosts know it already
+     * @param zone its failure domain, up to 63 characters of {@code A-Z a-z 0-9 . _ -}; empty for a zone of its own
+     * @param leaving whether its replicas are being moved away; it is then dropped from the configuration
+     */
+    public record Host(String address, String zone, boolean leaving) {
+        public Host {
+            String problem = address.isEmpty() ? null : AdvertisedAddress.problem(address);
+            require(problem == null, String.valueOf(problem));
+            require(
+                    zone.matches("[A-Za-z0-9._-]{0,63}"),
+                    "a zone must be up to 63 characters of A-Z a-z 0-9 . _ -, not \"" + zone + "\"");
+        }
+
+        /** Returns a copy with the given {@code leaving}. */
+        public Host withLeaving(boolean value) {
+            return new Host(address, zone, value);
+        }
+    }
+
+    /**
+     * Limits on automatic moves.
+     *
+     * @param maxMoves groups that change their members at the same time, up to 10,000; 0 pauses moves
+     * @param maxMovesPerHost replicas that one host gains or loses at the same time, at least 1
+     * @param maxTransfers leadership transfers at the same time, up to 10,000; 0 turns leader balancing off
+     * @param replaceAfter how long a host is down before its replicas are rebuilt elsewhere, 1 s to 365 days; zero for never
+     */
+    public record Balancing(int maxMoves, int maxMovesPerHost, int maxTransfers, Duration replaceAfter) {
+        /** 16 moves, 2 per host, 4 transfers, and no replacement. */
+        public static final Balancing DEFAULT = new Balancing(16, 2, 4, Duration.ZERO);
+
+        public Balancing {
+            require(maxMoves >= 0 && maxMoves <= 10_000, "maxMoves must be within 0..10000, not " + maxMoves);
+            require(maxMovesPerHost >= 1, "maxMovesPerHost must be at least 1, not " + maxMovesPerHost);
+            require(
+                    maxTransfers >= 0 && maxTransfers <= 10_000,
+                    "maxTransfers must be within 0..10000, not " + maxTransfers);
+            require(
+                    replaceAfter.isZero() || (replaceAfter.toSeconds() >= 1 && replaceAfter.toDays() <= 365),
+                    "replaceAfter must be zero or 1 second to 365 days, not " + replaceAfter);
+        }
+
+        /** Returns a copy with the given {@code replaceAfter}. */
+        public Balancing withReplaceAfter(Duration time) {
+            return new Balancing(maxMoves, maxMovesPerHost, maxTransfers, time);
+        }
+    }
+
+    public PlacementConfig {
+        Objects.requireNonNull(balancing, "balancing");
+        hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
+        require(version >= 0, "version must be at least 0, not " + version);
+        require(
+                groups >= 1 && groups <= MAX_GROUPS && firstGroup >= 0 && firstGroup < Long.MAX_VALUE - groups,
+                "the range of " + groups + " groups from " + firstGroup + " is invalid");
+        checkHosts(hosts, replicas);
+        SortedMap<Long, List<String>> checked = new TreeMap<>();
+        for (Map.Entry<Long, List<String>> pin : pins.entrySet()) {
+            long group = pin.getKey();
+            require(
+                    group >= firstGroup && group < firstGroup + groups,
+                    "pinned group " + group + " is not within " + firstGroup + ".." + (firstGroup + groups - 1));
+            checked.put(group, checkPin(group, pin.getValue(), hosts));
+        }
+        pins = Collections.unmodifiableSortedMap(checked);
+    }
+
+    /** Returns a first configuration, without pins and with default limits. */
+    public static PlacementConfig of(long firstGroup, int groups, int replicas, Map<String, Host> hosts) {
+        return new PlacementConfig(
+                0, firstGroup, groups, replicas, new TreeMap<>(hosts), new TreeMap<>(), Balancing.DEFAULT);
+    }
+
+    /** Returns whether the group is in the managed range. */
+    public boolean manages(long groupId) {
+        return groupId >= firstGroup && groupId < firstGroup + groups;
+    }
+
+    /** Returns a copy with the given {@code version}. */
+    public PlacementConfig withVersion(long value) {
+        return new PlacementConfig(value, firstGroup, groups, replicas, hosts, pins, balancing);
+    }
+
+    /** Returns a copy with the given {@code replicas}. */
+    public PlacementConfig withReplicas(int value) {
+        return new PlacementConfig(version, firstGroup, groups, value, hosts, pins, balancing);
+    }
+
+    /** Returns a copy with the given {@code hosts}. */
+    public PlacementConfig withHosts(Map<String, Host> value) {
+        return new PlacementConfig(version, firstGroup, groups, replicas, new TreeMap<>(value), pins, balancing);
+    }
+
+    /** Returns a copy in which one host is added or replaced. */
+    public PlacementConfig withHost(String hostId, Host host) {
+        SortedMap<String, Host> changed = new TreeMap<>(hosts);
+        changed.put(hostId, host);
+        return withHosts(changed);
+    }
+
+    /** Returns a copy with the given {@code pins}. */
+    public PlacementConfig withPins(Map<Long, List<String>> value) {
+        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, new TreeMap<>(value), balancing);
+    }
+
+    /** Returns a copy with the given {@code balancing}. */
+    public PlacementConfig withBalancing(Balancing value) {
+        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, pins, value);
+    }
+
+    private static void checkHosts(Map<String, Host> hosts, int replicas) {
+        for (String hostId : hosts.keySet()) {
+            String problem = HostIds.problem(hostId);
+            require(problem == null, String.valueOf(problem));
+        }
+        long staying = hosts.values().stream().filter(host -> !host.leaving).count();
+        // During a move, a group has both its old and its new members.
+        require(
+                replicas >= 0 && replicas <= Limits.MAX_MEMBERS / 2,
+                "replicas must be within 0.." + Limits.MAX_MEMBERS / 2 + ", not " + replicas);
+        require(
+                staying >= Math.max(1, replicas),
+                "replicas is " + replicas + ", but only " + staying
+                        + " hosts would remain; add a host or lower replicas first");
+        require(
+                replicas > 0 || hosts.size() <= Limits.MAX_MEMBERS,
+                "a group cannot be on all of " + hosts.size() + " hosts; set replicas");
+    }
+
+    private static List<String> checkPin(long group, List<String> pinned, Map<String, Host> hosts) {
+        List<String> sorted = pinned.stream().distinct().sorted().toList();
+        require(
+                !sorted.isEmpty() && sorted.size() == pinned.size() && sorted.size() <= Limits.MAX_MEMBERS / 2,
+                "group " + group + " must be pinned to 1 to " + Limits.MAX_MEMBERS / 2 + " different hosts, not "
+                        + pinned);
+        for (String hostId : sorted) {
+            Host host = hosts.get(hostId);
+            require(
+                    host != null && !host.leaving,
+                    "group " + group + " is pinned to " + hostId + ", which is unknown or leaving; change the pin");
+        }
+        return sorted;
+    }
+
+    private static void require(boolean holds, String message) {
+        if (!holds) {
+            throw new FlotillaException.InvalidRequest(message);
+        }
+    }
+}

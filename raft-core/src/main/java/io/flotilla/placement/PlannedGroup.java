@@ -1,0 +1,54 @@
+package io.flotilla.placement;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A group while a plan is computed. */
+final class PlannedGroup {
+    final ClusterView.Group observed;
+    /** The hosts that are to be its voters. */
+    final List<PlannedHost> hosts = new ArrayList<>();
+    /** The most urgent reason for which it was changed; null if it was not. */
+    Move.@Nullable Reason reason;
+
+    String leader;
+
+    PlannedGroup(ClusterView.Group observed) {
+        this.observed = observed;
+        this.leader = observed.leader();
+    }
+
+    /** Whether its replicas count towards the load of hosts. */
+    boolean isCounted() {
+        return observed.groupId() != Placement.METADATA_GROUP;
+    }
+
+    void add(PlannedHost host) {
+        hosts.add(host);
+        host.load += isCounted() ? 1 : 0;
+    }
+
+    void remove(PlannedHost host) {
+        hosts.remove(host);
+        host.load -= isCounted() ? 1 : 0;
+    }
+
+    void changedFor(Move.Reason why) {
+        reason = reason == null ? why : reason;
+    }
+
+    /** The number of its replicas in the zone of that host. */
+    int inZoneOf(PlannedHost host) {
+        int count = 0;
+        for (int i = 0; i < hosts.size(); i++) {
+            count += hosts.get(i).zone == host.zone ? 1 : 0;
+        }
+        return count;
+    }
+
+    /** Whether a replica can move without making the spread over zones worse. */
+    boolean canMove(PlannedHost from, PlannedHost to) {
+        return (from.zone == to.zone || inZoneOf(to) < inZoneOf(from)) && !hosts.contains(to);
+    }
+}

@@ -1,0 +1,265 @@
+package io.flotilla.placement;
+
+import io.flotilla.ReplicaRole;
+import io.flotilla.model.MemberRole;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the moves that bring a cluster in line with its configuration. It is a pure function.
+ *
+ * <p>It leaves alone groups that have no leader, are already moving, or have permanent learners or witnesses. It plans
+ * leadership transfers only when no replica has to move. A balanced cluster yields no move.
+ */
+public final class Planner {
+    /** A move is planned again once a host that it needs has been down for this long. */
+    private static final Duration STALLED = Duration.ofSeconds(10);
+
+    private final PlacementConfig config;
+    private final ClusterView view;
+    private final Map<String, PlannedHost> hosts = new TreeMap<>();
+    private final Map<String, Integer> zones = new TreeMap<>();
+    private final List<PlannedHost> receivers;
+    private final int staying;
+    /** The groups that may be changed. */
+    private final List<PlannedGroup> groups = new ArrayList<>();
+
+    private Planner(PlacementConfig config, ClusterView view) {
+        this.config = config;
+        this.view = view;
+        List<PlannedHost> members = config.hosts().keySet().stream()
+                .map(this::host)
+                .filter(host -> !host.leaving)
+                .toList();
+        staying = members.size();
+        receivers = members.stream().filter(PlannedHost::acceptsReplicas).toList();
+        // Many hosts down at once suggests a partition, in which rebuilding would only overload the rest.
+        Duration replaceAfter = config.balancing().replaceAfter();
+        if (!replaceAfter.isZero() && 3 * (staying - receivers.size()) <= staying) {
+            members.forEach(host -> host.dead = host.state.downFor().compareTo(replaceAfter) >= 0);
+        }
+    }
+
+    /** Returns at most one move per group, the most urgent first. Any subset of them can be carried out. */
+    public static List<Move> plan(PlacementConfig config, ClusterView view) {
+        return new Planner(config, view).plan();
+    }
+
+    private List<Move> plan() {
+        view.groups().stream()
+                .filter(group -> config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP)
+                .forEach(this::load);
+        for (PlannedGroup group : groups) {
+            List<String> pin = config.pins().get(group.observed.groupId());
+            if (pin != null) {
+                pin(group, pin.stream().map(this::host).toList());
+                continue;
+            }
+            restoreCount(group);
+            if (group.hosts.stream().allMatch(PlannedHost::acceptsReplicas)) {
+                spreadOverZones(group);
+                if (group.isCounted()) {
+                    group.hosts.forEach(host -> host.movable.add(group));
+                }
+            }
+        }
+        new LoadSpreader(receivers, false).run();
+        List<Move> moves = new ArrayList<>();
+        groups.forEach(group -> addMove(group, moves));
+        // The metadata group has the highest id, so it goes first.
+        moves.sort(Comparator.comparing(Move::reason).thenComparingLong(move -> -move.groupId()));
+        return moves.isEmpty() && config.balancing().maxTransfers() > 0 ? leaderMoves() : moves;
+    }
+
+    private PlannedHost host(String id) {
+        return hosts.computeIfAbsent(id, key -> {
+            PlacementConfig.Host configured = config.hosts().get(id);
+            int number = hosts.size();
+            int zone = configured == null || configured.zone().isEmpty()
+                    ? number
+                    : zones.computeIfAbsent(configured.zone(), name -> number);
+            return new PlannedHost(
+                    id,
+                    number,
+                    zone,
+                    view.hosts().getOrDefault(id, ClusterView.Host.down(Duration.ZERO)),
+                    configured == null || configured.leaving());
+        });
+    }
+
+    private void load(ClusterView.Group observed) {
+        PlannedGroup group = new PlannedGroup(observed);
+        boolean stalled = observed.isMoving() && isStalled(observed);
+        boolean changeable = !observed.leader().isEmpty() && (stalled || !observed.isMoving());
+        for (ClusterView.Replica replica : observed.replicas()) {
+            changeable &= replica.target() == MemberRole.VOTER || replica.target() == MemberRole.LEAVING;
+            if ((stalled ? replica.role() : replica.target()) == MemberRole.VOTER) {
+                group.add(host(replica.hostId()));
+            }
+            if (stalled || replica.lost()) {
+                group.changedFor(Move.Reason.REPLICAS);
+            }
+        }
+        if (changeable) {
+            groups.add(group);
+        }
+    }
+
+    /** Whether a move cannot finish: a new replica is gone, or the new voters have no majority. */
+    private boolean isStalled(ClusterView.Group group) {
+        int margin = 0;
+        boolean joinerGone = false;
+        for (ClusterView.Replica replica : group.replicas()) {
+            if (replica.role() == MemberRole.LEAVING) {
+                return false; // joint consensus cannot be cancelled
+            }
+            if (replica.target() == MemberRole.VOTER) {
+                PlannedHost host = host(replica.hostId());
+                boolean gone =
+                        replica.lost() || host.dead || host.state.downFor().compareTo(STALLED) >= 0;
+                joinerGone |= replica.isMoving() && (gone || host.leaving);
+                margin += gone ? -1 : 1;
+            }
+        }
+        return joinerGone || margin <= 0;
+    }
+
+    private static void pin(PlannedGroup group, List<PlannedHost> pinned) {
+        if (pinned.stream().allMatch(host -> host.state.up() || group.hosts.contains(host))) {
+            List.copyOf(group.hosts).forEach(group::remove);
+            pinned.forEach(group::add);
+            group.changedFor(Move.Reason.CONSTRAINT);
+        }
+    }
+
+    private void restoreCount(PlannedGroup group) {
+        int wanted = config.replicas() == 0 ? staying : config.replicas();
+        if (!group.isCounted()) {
+            wanted = Math.min(staying, wanted >= 5 ? 5 : 3);
+        }
+        List<PlannedHost> evicted = group.hosts.stream()
+                .filter(host -> host.leaving || host.dead)
+                .sorted(Comparator.comparing(host -> host.leaving))
+                .toList();
+        if (evicted.isEmpty() && group.hosts.size() == wanted) {
+            return;
+        }
+        group.changedFor(Move.Reason.REPLICAS);
+        evicted.forEach(group::remove);
+        while (group.hosts.size() > wanted) {
+            group.remove(mostDispensable(group));
+        }
+        Iterator<PlannedHost> kept = evicted.iterator(); // a replica stays until another host can take it
+        while (group.hosts.size() < wanted) {
+            PlannedHost receiver = bestReceiver(group);
+            if (receiver == null && !kept.hasNext()) {
+                return;
+            }
+            group.add(receiver != null ? receiver : kept.next());
+        }
+    }
+
+    private void spreadOverZones(PlannedGroup group) {
+        while (true) {
+            PlannedHost from = mostDispensable(group);
+            PlannedHost to = group.inZoneOf(from) > 1 ? bestReceiver(group) : null;
+            if (to == null || group.inZoneOf(to) + 1 >= group.inZoneOf(from)) {
+                return;
+            }
+            group.remove(from);
+            group.add(to);
+            group.changedFor(Move.Reason.CONSTRAINT);
+        }
+    }
+
+    private static PlannedHost mostDispensable(PlannedGroup group) {
+        return Collections.max(
+                group.hosts,
+                Comparator.<PlannedHost, Boolean>comparing(host -> !host.state.up())
+                        .thenComparingInt(group::inZoneOf)
+                        .thenComparing(Comparator.naturalOrder()));
+    }
+
+    /** The least loaded host in the zones where the group has the fewest replicas; null if no host is left. */
+    private @Nullable PlannedHost bestReceiver(PlannedGroup group) {
+        PlannedHost best = null;
+        int fewest = Integer.MAX_VALUE;
+        int lightest = Integer.MAX_VALUE;
+        for (PlannedHost host : receivers) {
+            int inZone = group.inZoneOf(host);
+            if ((inZone < fewest || (inZone == fewest && host.load < lightest)) && !group.hosts.contains(host)) {
+                best = host;
+                fewest = inZone;
+                lightest = host.load;
+            }
+        }
+        return best;
+    }
+
+    private static void addMove(PlannedGroup group, List<Move> moves) {
+        Move.Reason reason = group.reason;
+        if (reason == null) {
+            return;
+        }
+        ClusterView.Group observed = group.observed;
+        List<String> from = observed.replicas().stream()
+                .filter(replica -> replica.role() == MemberRole.VOTER && !replica.lost())
+                .map(ClusterView.Replica::hostId)
+                .sorted()
+                .toList();
+        // A wiped host that is down again cannot receive its new replica.
+        List<String> to = group.hosts.stream()
+                .filter(host -> host.state.up() || from.contains(host.id))
+                .map(host -> host.id)
+                .sorted()
+                .toList();
+        boolean differs =
+                observed.isMoving() || from.size() != observed.replicas().size() || !from.equals(to);
+        if (differs && 2 * group.hosts.stream().filter(host -> host.state.up()).count() > to.size()) {
+            moves.add(new Move(observed.groupId(), observed.membershipIndex(), reason, from, to));
+        }
+    }
+
+    private List<Move> leaderMoves() {
+        for (PlannedHost host : hosts.values()) {
+            host.load = 0;
+            host.movable.clear();
+        }
+        view.groups().stream()
+                .filter(group ->
+                        config.manages(group.groupId()) && !group.leader().isEmpty())
+                .forEach(group -> host(group.leader()).load++);
+        for (PlannedGroup group : groups) {
+            if (group.isCounted() && !group.observed.isMoving()) {
+                group.hosts.clear();
+                group.observed.replicas().stream()
+                        .filter(replica ->
+                                replica.state() == ReplicaRole.FOLLOWER || replica.state() == ReplicaRole.LEADER)
+                        .forEach(replica -> group.hosts.add(host(replica.hostId())));
+                host(group.leader).movable.add(group);
+            }
+        }
+        new LoadSpreader(
+                        receivers.stream()
+                                .filter(host -> host.state.acceptsLeaders())
+                                .toList(),
+                        true)
+                .run();
+        return groups.stream()
+                .filter(group -> !group.leader.equals(group.observed.leader()))
+                .map(group -> new Move(
+                        group.observed.groupId(),
+                        group.observed.membershipIndex(),
+                        Move.Reason.LEADER,
+                        List.of(group.observed.leader()),
+                        List.of(group.leader)))
+                .toList();
+    }
+}

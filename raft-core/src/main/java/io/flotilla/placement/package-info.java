@@ -1,0 +1,5 @@
+/** Automatic placement of replicas and leaders. Start with {@link io.flotilla.placement.Placement}. */
+@NullMarked
+package io.flotilla.placement;
+
+import org.jspecify.annotations.NullMarked;

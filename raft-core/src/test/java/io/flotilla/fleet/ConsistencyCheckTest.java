@@ -1,0 +1,72 @@
+package io.flotilla.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.ConsistencyReport;
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.statemachine.StateMachineKind;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Consistency checks, and the calls between hosts that they use. */
+class ConsistencyCheckTest {
+    private final Fleet fleet = new Fleet(StateMachineKind.ON_DISK).create(1, 3);
+
+    private ConsistencyReport check(int host) {
+        return fleet.await(fleet.host(host).groups().checkConsistency(1, Fleet.TIMEOUT));
+    }
+
+    @Test
+    void concurrentChecksAgreeWhileWritesContinue() {
+        List<CompletableFuture<ConsistencyReport>> checks = Stream.of(2, 4)
+                .map(host -> fleet.host(host).groups().checkConsistency(1, Fleet.TIMEOUT))
+                .toList();
+        while (!checks.stream().allMatch(CompletableFuture::isDone)) {
+            var unused = fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT);
+            fleet.stage.runFor(1);
+        }
+        assertThat(checks).allSatisfy(check -> {
+            assertThat(check.join().isConsistent()).isTrue();
+            assertThat(check.join().hashes()).containsOnlyKeys("h1", "h2", "h3");
+        });
+    }
+
+    @Test
+    void sleepingGroupIsCheckedAndAHostThatIsDownIsNamed() {
+        fleet.write(1);
+        fleet.stage.runFor(20_000);
+        assertThat(check(3).isConsistent()).isTrue();
+        fleet.crash(3);
+        ConsistencyReport report = check(1);
+        assertThat(report.failures()).containsOnlyKeys("h3");
+        assertThat(report.divergent()).isEmpty();
+        assertThat(report.isConsistent()).isFalse();
+        fleet.write(1);
+        fleet.start(3);
+        fleet.stage.runFor(1000);
+        assertThat(check(3).isConsistent()).isTrue();
+    }
+
+    @Test
+    void hostCallsReachAnyHostAndReportTypedFailures() {
+        fleet.host(2).calls().register("echo", CompletableFuture::completedFuture);
+        for (int host : new int[] {1, 2}) {
+            assertThat(fleet.await(fleet.host(host).calls().call("h2", "echo", Fleet.COMMAND, Fleet.TIMEOUT)))
+                    .isEqualTo(Fleet.COMMAND);
+        }
+        fleet.assertFails(
+                fleet.host(1).calls().call("h3", "echo", Fleet.COMMAND, Fleet.TIMEOUT),
+                FlotillaException.Unsupported.class,
+                Outcome.NOT_APPLIED);
+        fleet.assertFails(
+                fleet.host(1).calls().call("nobody", "echo", Fleet.COMMAND, Fleet.TIMEOUT),
+                FlotillaException.Unavailable.class,
+                Outcome.NOT_APPLIED);
+        assertThatThrownBy(() -> fleet.host(2).calls().register("echo", CompletableFuture::completedFuture))
+                .isInstanceOf(FlotillaException.InvalidRequest.class);
+    }
+}
