@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# chaos.sh [--seconds=N] [--seed=N] [--nodes=3|5] [--history=FILE]: runs key-value nodes as processes with a proxy on each
-# link, injects seeded faults, and checks that the clients' history is linearizable.
+# chaos.sh [--seconds=N] [--seed=N] [--nodes=3|5] [--replicas=3] [--history=FILE]: runs key-value nodes as processes with
+# a proxy on each link, injects seeded faults, and checks that the clients' history is linearizable.
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.
 # chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.

@@ -4,6 +4,9 @@ java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 # The JVM flags that Flotilla needs are defined once, in the root pom.
 read -r -a flags < <(sed -n 's:.*<flotilla.jvm.flags>\(.*\)</flotilla.jvm.flags>.*:\1:p' "$root/pom.xml")
 
+# Java decodes its arguments by the locale. macOS has no C.UTF-8, and always uses UTF-8.
+use_utf8() { [ "$(uname)" = Darwin ] || export LC_ALL=C.UTF-8; }
+
 # Reduces Maven's output to errors, one line per module and a download count.
 show_progress() {
   local line downloads=0 building='^\[INFO\] Building (.*) [^ ]+ +(\[[0-9]+/[0-9]+\])$'
@@ -23,10 +26,12 @@ show_progress() {
 use_example() {
   local name=$1 words=$2
   shift 2
+  local each sources=(statemachine raft-core raft-logdb raft-transport "examples/$name")
+  for each; do sources+=("examples/$each"); done
   module=$root/examples/$name
   classpath="$module/target/classes:$module/target/lib/*"
   local stamp=$module/target/.built
-  if [ -f "$stamp" ] && [ -z "$(cd "$root" && find pom.xml statemachine raft-core raft-logdb raft-transport "$module" "${@/#/examples/}" \
+  if [ -f "$stamp" ] && [ -z "$(cd "$root" && find pom.xml "${sources[@]}" \
       \( -path '*/src/main/*' -o -path '*/io/flotilla/history/*.java' -o -name pom.xml \) -newer "$stamp" -print -quit)" ]; then
     return 0
   fi
@@ -34,9 +39,9 @@ use_example() {
   rm -rf "$module/target/lib" # jars of a version that is no longer used would be on the class path too
   mkdir -p "$module/target"
   touch "$stamp.new" # what changes during the build is built next time
-  local each log=$module/target/build.log started=$SECONDS
+  local log=$module/target/build.log started=$SECONDS
   # The marker makes the next normal build recompile the module with all checks (profile after-launch).
-  for each in statemachine raft-core raft-core/micrometer raft-logdb raft-transport "examples/$name" "${@/#/examples/}"; do
+  for each in "${sources[@]}" raft-core/micrometer examples/kv/client; do
     mkdir -p "$root/$each/target"
     touch "$root/$each/target/.unchecked"
   done

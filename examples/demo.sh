@@ -6,11 +6,12 @@ set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
 # A relative path means the caller's directory, whatever the demo runs in.
+absolute() { case $1 in /* | '') echo "$1" ;; *) echo "$PWD/$1" ;; esac; }
 arguments=()
 while [ $# -gt 0 ]; do
   case $1 in
-    --input=*) arguments+=(--input "$(realpath -m "${1#*=}")") ;;
-    --input) arguments+=(--input "$(realpath -m "${2:-}")"); [ $# -lt 2 ] || shift ;;
+    --input=*) arguments+=(--input "$(absolute "${1#*=}")") ;;
+    --input) arguments+=(--input "$(absolute "${2:-}")"); [ $# -lt 2 ] || shift ;;
     *) arguments+=("$1") ;;
   esac
   shift
@@ -18,7 +19,7 @@ done
 
 use_example kv "the key-value store"
 # So that a file may have any name. The quick compiler, because the run is short (NodeProcess says more).
-export LC_ALL=C.UTF-8
+use_utf8
 exec "$java" "${flags[@]}" -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
   -cp "$classpath" io.flotilla.example.kv.demo.Demo \
-  --directory "$root/examples/target/demo" "${arguments[@]}"
+  --directory "$root/examples/target/demo" ${arguments[@]+"${arguments[@]}"}

@@ -18,6 +18,7 @@
   <modules>
     <module>hello</module>
     <module>ledger</module>
+    <module>kv/client</module>
     <module>kv</module>
     <module>ondisk</module>
     <module>benchmark</module>

@@ -11,11 +11,20 @@
     <dependency><groupId>org.lmdbjava</groupId><artifactId>lmdbjava</artifactId></dependency>
     <!-- The HTTP front end. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId></dependency>
-    <!-- The Thrift front end: its protocol and types. What libthrift needs for its own servers and for HTTP stays away. -->
+    <!-- The Thrift types, and the client that the load tests use. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-kv-client</artifactId><version>${project.version}</version></dependency>
+    <!-- /metrics. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-micrometer</artifactId></dependency>
     <dependency>
-      <groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId>
-      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+      <groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version>
     </dependency>
+    <!-- The command line and its progress bars. -->
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>4.7.7</version></dependency>
+    <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>0.10.2</version></dependency>
+    <!-- Signs the certificates of a trial cluster; the JDK has no public API for that. -->
+    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>1.84</version></dependency>
+    <!-- The console's charts. ConsoleFiles names this version. -->
+    <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>1.6.30</version></dependency>
     <!-- Makes certificates for tests. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
@@ -28,15 +37,20 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-assembly-plugin</artifactId>
+        <version>3.7.1</version>
         <executions>
           <execution>
-            <id>generated</id>
-            <phase>generate-sources</phase>
-            <goals><goal>add-source</goal></goals>
-            <configuration><sources><source>src/generated/java</source></sources></configuration>
+            <id>distribution</id>
+            <phase>package</phase>
+            <goals><goal>single</goal></goals>
+            <configuration>
+              <descriptors><descriptor>src/assembly/distribution.xml</descriptor></descriptors>
+              <finalName>flotilla-kv-${project.version}</finalName>
+              <appendAssemblyId>false</appendAssemblyId>
+              <attach>false</attach>
+            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -57,4 +71,11 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <id>launch</id>
+      <activation><property><name>flotilla.launch</name></property></activation>
+      <properties><assembly.skipAssembly>true</assembly.skipAssembly></properties>
+    </profile>
+  </profiles>
 </project>

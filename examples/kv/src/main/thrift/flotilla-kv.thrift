@@ -18,6 +18,10 @@ enum Outcome {
 exception KeyValueException {
   1: Outcome outcome,
   2: string message,
+  /** Set if a condition did not hold: the key's current revision, 0 if it is absent. */
+  3: optional i64 revision,
+  /** Whether the call had no effect, and may succeed later or on another node. */
+  4: optional bool retryable,
 }
 
 /** What is stored under a key. */
@@ -28,12 +32,52 @@ struct Value {
   2: i64 revision,
 }
 
+enum OpKind {
+  PUT = 0,
+  REMOVE = 1,
+  GET = 2,
+}
+
+/** One operation of a batch. Only a put has a value. */
+struct Op {
+  1: OpKind kind,
+  2: binary key,
+  3: optional binary value,
+}
+
+/** What a get found, or the revision of a write (0 if it is no longer known), or why the operation failed. */
+struct OpReply {
+  1: optional binary value,
+  2: i64 revision,
+  3: optional KeyValueException failure,
+}
+
+struct Item {
+  1: binary key,
+  2: binary value,
+  3: i64 revision,
+}
+
+struct Page {
+  1: list<Item> items,
+  /** The value of "after" for the next page; not set on the last page. */
+  2: optional binary nextAfter,
+}
+
+/** Thrift addresses as host:port. A key belongs to group CRC32(key) modulo the number of groups. */
+struct Leaders {
+  /** For each group, its leader; empty if unknown. */
+  1: list<string> byGroup,
+  /** All nodes that are up. */
+  2: list<string> nodes,
+}
+
 /**
  * Keys are UTF-8 text of 1 to 480 bytes, values any bytes up to 1,043,996. What is no call that can be understood is answered with a
  * TApplicationException, and has no effect.
  */
 service KeyValue {
-  /** Reads a key from the replica of the node that is asked: linearizable, or whatever has been applied there. */
+  /** Reads a key: linearizable, or whatever the replica of the node that is asked has applied. */
   Value get(1: binary key, 2: bool linearizable) throws (1: KeyValueException failure),
 
   /** Stores a value. Answers with its revision, once it is durable on a majority and applied. */
@@ -41,4 +85,22 @@ service KeyValue {
 
   /** Removes a key; nothing happens if there is none. */
   void remove(1: binary key) throws (1: KeyValueException failure),
+
+  /** As put, if the key has this revision; 0 means absent. */
+  i64 putIf(1: binary key, 2: binary value, 3: i64 ifRevision) throws (1: KeyValueException failure),
+
+  /** As remove, if the key has this revision. Answers with the revision of the removal. */
+  i64 removeIf(1: binary key, 2: i64 ifRevision) throws (1: KeyValueException failure),
+
+  /** Runs up to 1,000 operations, atomically within each group but not across groups. Each has its own reply. */
+  list<OpReply> batch(1: list<Op> ops) throws (1: KeyValueException failure),
+
+  /** Lists keys in unsigned byte order. The limit is 1 to 1,000, or 0 for 100. Fails if any group is unavailable. */
+  Page scan(1: binary prefix, 2: binary after, 3: i32 limit, 4: bool linearizable) throws (1: KeyValueException failure),
+
+  /** Tells a client where to send each key. */
+  Leaders leaders() throws (1: KeyValueException failure),
+
+  /** From now on, calls on this connection run concurrently and are answered in any order. */
+  void pipeline(),
 }

@@ -37,7 +37,7 @@ public final class Chaos {
         this.console = console;
         Path named = options.history();
         this.history = named == null ? directory.resolve("history.jsonl") : named.toAbsolutePath();
-        this.deployment = new Deployment(directory, options.nodes());
+        this.deployment = new Deployment(directory, options.nodes(), options.replicas());
     }
 
     /** See {@link ChaosOptions#USAGE}. */

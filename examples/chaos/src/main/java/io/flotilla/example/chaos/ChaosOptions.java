@@ -10,26 +10,34 @@ import org.jspecify.annotations.Nullable;
  * @param seconds how long faults happen
  * @param seed what fixes faults and requests
  * @param nodes how many nodes
+ * @param replicas nodes per group; 0 for every node
  * @param history where the history is written; null for the run's own directory, which stays if something is wrong
  * @param sabotage change one answer in the history behind the run's back, which it must notice
  * @param directory under which this run makes its directory
  */
 record ChaosOptions(
-        int seconds, long seed, int nodes, @Nullable Path history, boolean sabotage, Path directory) {
+        int seconds,
+        long seed,
+        int nodes,
+        int replicas,
+        @Nullable Path history,
+        boolean sabotage,
+        Path directory) {
     static final String USAGE = """
-        usage: examples/chaos.sh [--seconds=N] [--seed=N] [--nodes=N] [--history=FILE]
+        usage: examples/chaos.sh [--seconds=N] [--seed=N] [--nodes=N] [--replicas=N] [--history=FILE]
 
           --seconds=N      duration of fault injection    default: 120
           --seed=N         seed for faults and requests   default: 1
           --nodes=N        cluster size, 3 or 5           default: 3
-          --history=FILE   file for the client history    default: kept only on failure
+          --replicas=N     nodes per group; adds moves    default: every node
+              --history=FILE   file for the client history    default: kept only on failure
         """;
 
     private static final int MOST_SECONDS = 86_400;
 
     /** Reads {@code --name=value}. @throws IllegalArgumentException in words */
     static ChaosOptions parse(List<String> arguments) {
-        ChaosOptions options = new ChaosOptions(120, 1, 3, null, false, Path.of("examples", "target", "chaos"));
+        ChaosOptions options = new ChaosOptions(120, 1, 3, 0, null, false, Path.of("examples", "target", "chaos"));
         for (String argument : arguments) {
             int equals = argument.indexOf('=');
             String name = equals < 0 ? argument : argument.substring(0, equals);
@@ -41,13 +49,25 @@ record ChaosOptions(
     private ChaosOptions with(String name, String value) {
         return switch (name) {
             case "--seconds" ->
-                new ChaosOptions((int) number(name, value, 1, MOST_SECONDS), seed, nodes, history, sabotage, directory);
+                new ChaosOptions(
+                        (int) number(name, value, 1, MOST_SECONDS),
+                        seed,
+                        nodes,
+                        replicas,
+                        history,
+                        sabotage,
+                        directory);
             case "--seed" ->
-                new ChaosOptions(seconds, number(name, value, 0, Long.MAX_VALUE), nodes, history, sabotage, directory);
-            case "--nodes" -> new ChaosOptions(seconds, seed, nodes(value), history, sabotage, directory);
-            case "--history" -> new ChaosOptions(seconds, seed, nodes, path(name, value), sabotage, directory);
-            case "--sabotage" -> new ChaosOptions(seconds, seed, nodes, history, true, directory);
-            case "--directory" -> new ChaosOptions(seconds, seed, nodes, history, sabotage, path(name, value));
+                new ChaosOptions(
+                        seconds, number(name, value, 0, Long.MAX_VALUE), nodes, replicas, history, sabotage, directory);
+            case "--nodes" -> new ChaosOptions(seconds, seed, nodes(value), replicas, history, sabotage, directory);
+            case "--replicas" ->
+                new ChaosOptions(seconds, seed, nodes, (int) number(name, value, 3, 3), history, sabotage, directory);
+            case "--history" ->
+                new ChaosOptions(seconds, seed, nodes, replicas, path(name, value), sabotage, directory);
+            case "--sabotage" -> new ChaosOptions(seconds, seed, nodes, replicas, history, true, directory);
+            case "--directory" ->
+                new ChaosOptions(seconds, seed, nodes, replicas, history, sabotage, path(name, value));
             default -> throw new IllegalArgumentException("unknown option \"" + name + "\"\n" + USAGE);
         };
     }

@@ -2,12 +2,14 @@ package io.flotilla.example.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.gson.JsonObject;
 import io.flotilla.example.kv.demo.NodeClient;
 import io.flotilla.history.EventType;
 import io.flotilla.history.Function;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +21,7 @@ final class Client implements AutoCloseable {
     private static final String NOT_APPLIED = "\"outcome\":\"not_applied\"";
     private static final int OK = 200;
     private static final int NOT_FOUND = 404;
+    private static final int MISMATCH = 412;
 
     private final long process;
     private final Recorder recorder;
@@ -58,6 +61,32 @@ final class Client implements AutoCloseable {
         }
         recorder.record(process, type, function, key, function == Function.READ ? found : value);
         return type;
+    }
+
+    /** Reads a key, and replaces the value if its revision is unchanged. Values are unique, so a revision stands for one. */
+    boolean compareAndSet(int node, String key, String value) {
+        JsonObject read;
+        // The read may be stale, so it is not part of the history.
+        try {
+            read = nodes.get(node).result("/raft/key?key=" + key).getAsJsonObject();
+        } catch (IOException e) {
+            return false;
+        }
+        List<@Nullable String> change = Arrays.asList(
+                read.get("value").isJsonNull() ? null : read.get("value").getAsString(), value);
+        recorder.record(process, EventType.INVOKE, Function.CAS, key, change);
+        EventType type;
+        try {
+            int status = nodes.get(node)
+                    .putIf(key, value.getBytes(UTF_8), read.get("revision").getAsLong())
+                    .status();
+            // In a history, a failed cas asserts that the value differed. Other refusals do not.
+            type = status == OK ? EventType.OK : status == MISMATCH ? EventType.FAIL : EventType.INFO;
+        } catch (IOException e) {
+            type = EventType.INFO;
+        }
+        recorder.record(process, type, Function.CAS, key, change);
+        return type != EventType.INFO;
     }
 
     @Override

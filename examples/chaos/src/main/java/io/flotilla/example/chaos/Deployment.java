@@ -12,7 +12,9 @@ import java.util.List;
  * from another one.
  */
 public final class Deployment {
-    private static final int GROUPS = 3;
+    /** The number of Raft groups. */
+    public static final int GROUPS = 3;
+
     private static final long READY_SECONDS = 90;
 
     private final Path directory;
@@ -21,10 +23,17 @@ public final class Deployment {
     private final Link[][] links;
 
     private final SmallDisk disk;
+    private final int replicas;
     private boolean closed;
 
     /** Takes ports and mounts the disk; no node runs yet. */
     Deployment(Path directory, int size) throws IOException {
+        this(directory, size, 0);
+    }
+
+    /** @param replicas nodes per group; 0 for every node */
+    Deployment(Path directory, int size, int replicas) throws IOException {
+        this.replicas = replicas;
         this.directory = directory;
         List<Integer> ports = RunDirectory.freePorts(2 * size + size * size);
         links = new Link[size][size];
@@ -50,7 +59,8 @@ public final class Deployment {
             Path place = i == size - 1 && disk.refusal().isEmpty() ? directory.resolve("small-disk") : directory;
             nodes.add(new NodeProcess(
                             name(i), ports.get(size + i), ports.get(i), place, String.join(",", members), GROUPS)
-                    .unadvertised());
+                    .unadvertised()
+                    .with("--request.timeout=2s", "--replicas=" + replicas));
         }
     }
 
@@ -60,6 +70,11 @@ public final class Deployment {
             start(node);
         }
         awaitReady();
+    }
+
+    /** Nodes per group; 0 for every node. */
+    public int replicas() {
+        return replicas;
     }
 
     /** How many nodes there are. */

@@ -46,7 +46,7 @@ final class Nemesis {
         List<Fault> round = new ArrayList<>();
         while (System.nanoTime() - untilNs < 0) {
             if (round.isEmpty()) {
-                round.addAll(Faults.all());
+                round.addAll(deployment.replicas() == 0 ? Faults.all() : Faults.duringMoves());
                 Collections.shuffle(round, random);
             }
             Fault fault = round.remove(0);

@@ -35,7 +35,7 @@ final class Recorder implements AutoCloseable {
     }
 
     /** Writes an event with the time of now. @throws UncheckedIOException if it cannot be written */
-    synchronized void record(long process, EventType type, Function function, String key, @Nullable String value) {
+    synchronized void record(long process, EventType type, Function function, String key, @Nullable Object value) {
         long now = System.nanoTime() - beginNs;
         counts.merge(type, 1L, Long::sum);
         if (type == EventType.OK) {

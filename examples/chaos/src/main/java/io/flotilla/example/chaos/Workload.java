@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Clients that read, write and delete a few contended keys, every value a new one, and now and then write a key of its own once, which must
+ * Clients that read, write, compare-and-set and delete a few contended keys, every value a new one, and now and then write a key of its own once, which must
  * be there in the end if it was acknowledged.
  */
 final class Workload {
@@ -20,6 +20,7 @@ final class Workload {
     private static final int ONCE_PERCENT = 3;
     private static final int WRITE_PERCENT = 40;
     private static final int DELETE_PERCENT = 7;
+    private static final int CAS_PERCENT_OF_WRITES = 40;
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(12);
     /** After an operation that did not succeed: a node that is down answers at once, and a flood of refusals says nothing. */
     private static final long BACK_OFF_NS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -127,6 +128,9 @@ final class Workload {
     private static boolean any(Client client, int node, String value, Random random) {
         Function function = draw(random);
         String key = key(random.nextInt(KEYS));
+        if (function == Function.WRITE && random.nextInt(100) < CAS_PERCENT_OF_WRITES) {
+            return client.compareAndSet(node, key, value);
+        }
         return client.run(node, function, key, function == Function.WRITE ? value : null) == EventType.OK;
     }
 

@@ -2,22 +2,24 @@ package io.flotilla.example.kv;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
-import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.cli.Cli;
+import io.flotilla.example.kv.cluster.KvMetrics;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.config.NodeRecord;
 import io.flotilla.example.kv.http.HttpLimits;
 import io.flotilla.example.kv.http.HttpServer;
-import io.flotilla.example.kv.members.AddressBook;
-import io.flotilla.example.kv.node.GroupReplicas;
-import io.flotilla.example.kv.node.HostKvService;
+import io.flotilla.example.kv.node.GroupMachines;
 import io.flotilla.example.kv.node.HostWiring;
 import io.flotilla.example.kv.node.Joining;
+import io.flotilla.example.kv.node.NodeParts;
 import io.flotilla.example.kv.node.NodeTransport;
-import io.flotilla.example.kv.node.Readiness;
-import io.flotilla.example.kv.server.ServerTls;
+import io.flotilla.example.kv.node.SeedDiscovery;
+import io.flotilla.example.kv.security.AccessControl;
+import io.flotilla.example.kv.security.PortSecurity;
+import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.store.KvStore;
 import io.flotilla.example.kv.store.KvStoreException;
 import io.flotilla.example.kv.thrift.ThriftLimits;
@@ -41,7 +43,7 @@ import org.slf4j.LoggerFactory;
 public final class KvNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KvNode.class);
 
-    /** With no more than these, HTTP shares the engine's event loop: to hand a request to another thread costs more than to serve it. */
+    /** With no more than these, clients share the engine's event loop: to hand a request to another thread costs more than to serve it. */
     private static final int FEW_PROCESSORS = 3;
 
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
@@ -57,44 +59,43 @@ public final class KvNode implements AutoCloseable {
     private final @Nullable ThriftServer thrift;
 
     private KvNode(KvConfig given, Duration joinTimeout) throws KvStoreException, IOException {
-        HostPort join = given.join();
-        if (join != null && given.hasJoined()) {
-            Joining.verify(given, join);
-            join = null;
-        }
-        KvConfig config = join != null && given.isStranger() ? Joining.introduce(given, join, joinTimeout) : given;
+        KvConfig config = complete(given, joinTimeout);
+        boolean joins = config.join() != null && !config.isFounder() && !config.hasJoined();
         try {
+            AccessControl access = AccessControl.of(config.clients().authFile(), config.deployment());
+            KvMetrics metrics = opened(new KvMetrics(config.hostId()));
+            GroupMachines machines = opened(new GroupMachines(config));
             NodeTransport transport = new NodeTransport(HostWiring.transport(config));
-            NodeHost host = opened(NodeHost.open(HostWiring.host(config, transport)));
-            KvStore store = KvStore.open(config.dataDir().resolve("kv"), config.identity());
-            opened.addLast(store); // replicas write to it until the host is closed
-            NodeRecord.write(config, join);
-            AddressBook book = new AddressBook(host, HostWiring.addresses(config));
-            GroupReplicas replicas = opened(new GroupReplicas(config, host, store));
-            Joining joining = join == null
+            NodeHost host = opened(NodeHost.open(HostWiring.host(config, transport, machines, metrics)));
+            KvStore store = machines.store();
+            NodeRecord.write(config, joins ? config.join() : null);
+            NodeParts parts = opened(new NodeParts(config, host, store, metrics, access, joins));
+            KvService service = parts.service();
+            Listener.Loops loops = Runtime.getRuntime().availableProcessors() <= FEW_PROCESSORS
+                    ? Listener.shared(transport::serverOnLoops)
+                    : Listener.own(config.threads());
+            http = opened(HttpServer.start(
+                    listening(config, config.httpPort()),
+                    loops,
+                    HttpLimits.DEFAULT.withBodyBytes(config.httpMaxBodyBytes()),
+                    HostWiring.httpSecurity(config, access),
+                    service));
+            thrift = config.thriftPort() == KvConfig.NO_PORT
                     ? null
-                    : opened(new Joining(config, join, host.info().storeIncarnation()));
-            Readiness readiness = opened(new Readiness(host, config.groups(), replicas, joining));
-            HostKvService service =
-                    opened(new HostKvService(config, host, replicas, readiness, book, store::lookupMayBlock));
-            HttpLimits limits = HttpLimits.DEFAULT.withBodyBytes(config.httpMaxBodyBytes());
-            InetSocketAddress address = new InetSocketAddress(config.listen().host(), config.httpPort());
-            http = opened(
-                    Runtime.getRuntime().availableProcessors() <= FEW_PROCESSORS
-                            ? HttpServer.start(address, transport.serverOnLoops(), limits, service)
-                            : HttpServer.start(address, config.threads(), limits, service));
-            thrift = config.thriftPort() == KvConfig.NO_PORT ? null : opened(thrift(config, service));
-            replicas.start();
-            readiness.start();
-            if (joining != null) {
-                joining.start();
-            }
+                    : opened(ThriftServer.start(
+                            listening(config, config.thriftPort()),
+                            loops,
+                            ThriftLimits.DEFAULT,
+                            HostWiring.thriftSecurity(config, access),
+                            service));
+            parts.start(thriftPort());
             LOG.info(
-                    "host {} of deployment {}: {} groups, raft on {}, HTTP on port {}, data in {}",
+                    "host {} of deployment {}: {} groups, raft on {}, {} on port {}, data in {}",
                     config.hostId(),
                     config.deployment(),
                     config.groups(),
                     host.localAddress(),
+                    config.clients().https() ? "HTTPS" : "HTTP",
                     http.port(),
                     config.dataDir());
             if (thrift != null) {
@@ -104,6 +105,32 @@ public final class KvNode implements AutoCloseable {
             close();
             throw e;
         }
+    }
+
+    /** Completes the settings of a new node with what its seeds say. */
+    private static KvConfig complete(KvConfig given, Duration joinTimeout) throws IOException {
+        if (given.cluster().expect() == 0) {
+            if (given.join() != null && given.hasJoined()) {
+                Joining.verify(given);
+                return given;
+            }
+            return given.isStranger() ? Joining.introduce(given, joinTimeout) : given;
+        }
+        if (given.hasJoined() || !given.isStranger()) {
+            return given;
+        }
+        SeedDiscovery discovery = new SeedDiscovery(given);
+        PortSecurity security = HostWiring.httpSecurity(
+                given,
+                AccessControl.of(given.clients().authFile(), discovery.info().deployment()));
+        try (HttpServer waiting =
+                HttpServer.waiting(listening(given, given.httpPort()), security, discovery::info, discovery::waiting)) {
+            return discovery.await();
+        }
+    }
+
+    private static InetSocketAddress listening(KvConfig config, int port) {
+        return new InetSocketAddress(config.listen().host(), port);
     }
 
     /** Starts a node and serves until the process is told to stop. */
@@ -118,12 +145,18 @@ public final class KvNode implements AutoCloseable {
         if (!arguments.isEmpty() && arguments.get(0).equals(RepairCommand.NAME)) {
             return RepairCommand.run(arguments.subList(1, arguments.size()), System.out, System.err);
         }
+        if (Cli.isCommand(arguments)) {
+            if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
+                root.setLevel(ch.qos.logback.classic.Level.OFF); // standard output is for results
+            }
+            return Cli.run(arguments, System.getenv(), System.out, System.err);
+        }
         if (arguments.contains("--help")) {
             System.out.print(KvConfigReader.USAGE);
             return 0;
         }
         try {
-            KvNode node = start(KvConfigReader.read(arguments));
+            KvNode node = start(KvConfigReader.read(arguments, System.getenv()));
             CountDownLatch stopped = new CountDownLatch(1);
             Runtime.getRuntime()
                     .addShutdownHook(new Thread(
@@ -186,13 +219,6 @@ public final class KvNode implements AutoCloseable {
                 }
             }
         }
-    }
-
-    private static ThriftServer thrift(KvConfig config, KvService service) throws IOException {
-        KvConfig.Tls files = config.tls();
-        ServerTls tls = files == null ? null : new ServerTls(files.ca(), files.certificate(), files.key());
-        InetSocketAddress address = new InetSocketAddress(config.listen().host(), config.thriftPort());
-        return ThriftServer.start(address, config.threads(), ThriftLimits.DEFAULT, tls, service);
     }
 
     private <T extends AutoCloseable> T opened(T newest) {

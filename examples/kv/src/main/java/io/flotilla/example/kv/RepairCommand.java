@@ -8,8 +8,8 @@ import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.config.Settings;
 import io.flotilla.example.kv.node.HostWiring;
+import io.flotilla.placement.Placement;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,14 +23,14 @@ final class RepairCommand {
     static final String NAME = "repair";
 
     private static final String USAGE = """
-        usage: examples/kv/bin/flotilla-kv repair --data.dir=DIR [--groups=0,1,...] [--discard] [--apply]
+        usage: flotilla-kv repair --data.dir=DIR [--groups=0,1,...] [--discard] [--apply]
 
         Recovers groups that have permanently lost their quorum. The stopped node in DIR becomes their only member
         and keeps its data; writes that only other nodes had are lost. Without --apply, only prints the plan.
 
           1  Stop all surviving nodes, and run this command on each without --apply.
           2  Repair each group on one node: the one whose last entry has the highest term, then the highest index.
-             --groups selects groups (default: all).
+             --groups selects groups (default: all). The metadata group is named metadata, and has the highest id.
           3  On every other node, delete the replicas of those groups with --discard --apply.
           4  Start the nodes. Add each other node with POST /raft/join?host=ID&addr=HOST:PORT on the repaired node.
              Start new nodes with --join.
@@ -59,7 +59,7 @@ final class RepairCommand {
                 throw new KvConfigException(problems);
             }
             // Nothing is sent: what the node says of TLS does not matter here.
-            KvConfig config = KvConfigReader.read(List.of("--data.dir=" + existing(directory), "--insecure"));
+            KvConfig config = KvConfigReader.stopped(Path.of(directory));
             try (StoppedHost host = StoppedHost.open(HostWiring.host(config))) {
                 out.println("node " + config.hostId() + " of deployment " + config.deployment());
                 return run(host, plans(host, chosen), discard, apply, out);
@@ -73,13 +73,6 @@ final class RepairCommand {
         }
     }
 
-    private static String existing(String directory) throws KvConfigException {
-        if (!Files.isDirectory(Path.of(directory, "raft"))) {
-            throw new KvConfigException(List.of("data.dir " + directory + " is not a node's data directory"));
-        }
-        return directory;
-    }
-
     /** The groups that are named; null for all. */
     private static @Nullable Set<Long> groups(@Nullable String text, List<String> problems) {
         if (text == null) {
@@ -87,7 +80,9 @@ final class RepairCommand {
         }
         Set<Long> groups = new TreeSet<>();
         for (String group : text.split(",", -1)) {
-            if (group.matches("[0-9]{1,9}")) {
+            if (group.equals("metadata")) {
+                groups.add(Placement.METADATA_GROUP);
+            } else if (group.matches("[0-9]{1,9}")) {
                 groups.add(Long.valueOf(group));
             } else {
                 problems.add("groups must be numbers separated by commas, not \"" + text + "\"");

@@ -2,11 +2,18 @@ package io.flotilla.example.kv;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
+import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.MemberChange;
+import io.flotilla.example.kv.api.OpResult;
+import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.store.KvBatch;
+import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvValue;
 import io.flotilla.model.Membership;
 import java.util.List;
@@ -63,6 +70,30 @@ public final class FakeKvService implements KvService {
             values.remove(text(key));
             return index.incrementAndGet();
         });
+    }
+
+    @Override
+    public CompletableFuture<Swap> compareAndSet(byte[] key, byte @Nullable [] value, long ifRevision) {
+        throw unsupported();
+    }
+
+    @Override
+    public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops) {
+        throw unsupported();
+    }
+
+    @Override
+    public CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable) {
+        throw unsupported();
+    }
+
+    @Override
+    public AdminService admin() {
+        throw unsupported();
+    }
+
+    private static FlotillaException unsupported() {
+        return new FlotillaException.Unsupported("tested with real nodes");
     }
 
     @Override

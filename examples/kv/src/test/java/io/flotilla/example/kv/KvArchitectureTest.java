@@ -18,7 +18,10 @@ class KvArchitectureTest {
             List.of(".store"),
             List.of(".api", ".server"),
             List.of(".config", ".members"),
+            List.of(".security"),
+            List.of(".cluster"),
             List.of(".node", ".http", ".thrift"),
+            List.of(".cli", ".client"),
             List.of(""),
             List.of(".demo"));
 

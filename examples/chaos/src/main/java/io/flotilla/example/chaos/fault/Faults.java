@@ -16,4 +16,9 @@ public final class Faults {
         }
         return faults;
     }
+
+    /** One of each kind, each begun while groups are moving. */
+    public static List<Fault> duringMoves() {
+        return all().stream().<Fault>map(DuringMoves::new).toList();
+    }
 }

@@ -27,16 +27,28 @@ public record Failure(Throwable cause, Outcome outcome, String message) {
     }
 
     private static Failure of(Throwable thrown, boolean write) {
-        Throwable cause =
-                thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+        Throwable cause = unwrap(thrown);
         if (cause instanceof FlotillaException known) {
             String message = known instanceof FlotillaException.UnknownGroup
-                    ? "this node is not a member of the key's group; send the request to another node"
+                    ? "this node has no replica of the group and reaches none; retry, or use another node"
                     : known.getMessage();
             Outcome outcome = write ? known.outcome() : Outcome.NOT_APPLIED;
             return new Failure(known, outcome, message == null ? known.toString() : message);
         }
         LOG.error("a request failed unexpectedly", cause);
         return new Failure(cause, write ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, "unexpected failure: " + cause);
+    }
+
+    /** Whether the request had no effect, and may succeed later or on another node. */
+    public boolean isRetryable() {
+        return outcome == Outcome.NOT_APPLIED
+                && !(cause instanceof FlotillaException.InvalidRequest
+                        || cause instanceof FlotillaException.PayloadTooBig
+                        || cause instanceof FlotillaException.Unsupported);
+    }
+
+    /** Removes the wrapper that dependent futures add. */
+    public static Throwable unwrap(Throwable thrown) {
+        return thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
     }
 }

@@ -1,7 +1,11 @@
 package io.flotilla.example.kv.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import org.jspecify.annotations.Nullable;
 
 /** Writes single-line JSON (RFC 8259), including null values. */
@@ -14,5 +18,24 @@ public final class Json {
     /** Null, text, numbers, booleans, maps with text keys in their own order, and lists, as JSON. */
     public static String write(@Nullable Object value) {
         return GSON.toJson(value);
+    }
+
+    /** Encodes a value for another node. */
+    public static byte[] bytes(Object value) {
+        return write(value).getBytes(UTF_8);
+    }
+
+    /** Decodes what {@link #bytes} wrote. */
+    public static <T> T read(byte[] bytes, Class<T> type) {
+        return GSON.fromJson(new String(bytes, UTF_8), type);
+    }
+
+    /** Returns the bytes as text; null if they are not UTF-8. */
+    public static @Nullable String text(byte[] bytes) {
+        try {
+            return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+        } catch (CharacterCodingException e) {
+            return null;
+        }
     }
 }

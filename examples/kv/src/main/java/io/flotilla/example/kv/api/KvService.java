@@ -2,7 +2,10 @@ package io.flotilla.example.kv.api;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
+import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
+import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvValue;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface KvService {
     /**
-     * Reads a key from this host's replica.
+     * Reads a key from this host's replica, or from the leader if it has none.
      *
      * @param key 1 to {@link io.flotilla.example.kv.store.KvCommand#MAX_KEY_BYTES} bytes
      * @param linearizable true to see every write that was acknowledged before; false for what is applied here, however old
@@ -30,6 +33,18 @@ public interface KvService {
 
     /** Removes a key; completes as {@link #put} does, also when there was none. */
     CompletableFuture<Long> delete(byte[] key);
+
+    /** Puts a value, or deletes the key if it is null, provided that the key has this revision; 0 means absent. */
+    CompletableFuture<Swap> compareAndSet(byte[] key, byte @Nullable [] value, long ifRevision);
+
+    /** Runs operations, atomically within each group. Fails only if none was started; otherwise each has its own result. */
+    CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops);
+
+    /** Lists keys of all groups in unsigned byte order. Fails if any group cannot be read. */
+    CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable);
+
+    /** Returns the operations on the cluster as a whole. */
+    AdminService admin();
 
     /** This host's replicas, by group. */
     List<GroupInfo> groups();
@@ -52,6 +67,11 @@ public interface KvService {
      * @param store incarnation of the log store that it comes with; 0 for any
      */
     CompletableFuture<MemberChange> join(String address, @Nullable String hostId, long store);
+
+    /** As {@link #join(String, String, long)}, for a host in a zone. */
+    default CompletableFuture<MemberChange> join(String address, @Nullable String hostId, long store, String zone) {
+        return join(address, hostId, store);
+    }
 
     /**
      * Removes a host from every group, or withdraws that it was to join.

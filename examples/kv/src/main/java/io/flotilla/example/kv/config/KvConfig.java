@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.config;
 
 import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.model.AdvertisedAddress;
 import java.nio.file.Path;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param deployment cluster name, the same on every node
  * @param members Raft address of each host; identical on all initial members, whose replica ids follow the name order
  * @param isFounder true for an initial member, false for a host that joins
- * @param join HTTP address of the member to join through; null if not given
+ * @param join the first of the seeds to join through; null if none is given
  * @param hasJoined true if a cluster accepted this host at an earlier start, so no join request is sent
  * @param groups number of Raft groups, fixed at bootstrap
  * @param dataDir data directory
@@ -41,7 +42,9 @@ public record KvConfig(
         int thriftPort,
         int threads,
         @Nullable Tls tls,
-        boolean insecure) {
+        boolean insecure,
+        ClusterSettings cluster,
+        ClientSettings clients) {
     /** In place of a port: nothing is served. */
     public static final int NO_PORT = -1;
 
@@ -56,18 +59,27 @@ public record KvConfig(
 
     /** True while the node knows of its deployment only whom to ask. */
     public boolean isStranger() {
-        return join != null && members.size() == 1;
+        return join != null && !isFounder && members.size() == 1;
     }
 
     /** The same with what a member has told. */
     public KvConfig introduced(String name, SortedMap<String, HostPort> hosts, int groupCount) {
+        return with(name, hosts, groupCount, isFounder);
+    }
+
+    /** Returns these settings for an initial member. */
+    public KvConfig bootstrapping(String name, SortedMap<String, HostPort> hosts, int groupCount) {
+        return with(name, hosts, groupCount, true);
+    }
+
+    private KvConfig with(String name, SortedMap<String, HostPort> hosts, int groupCount, boolean initial) {
         return new KvConfig(
                 hostId,
                 address,
                 listen,
                 name,
                 hosts,
-                isFounder,
+                initial,
                 join,
                 hasJoined,
                 groupCount,
@@ -77,7 +89,19 @@ public record KvConfig(
                 thriftPort,
                 threads,
                 tls,
-                insecure);
+                insecure,
+                cluster,
+                clients);
+    }
+
+    /** Returns the Raft address to advertise: empty for a wildcard or a link-local address, which mean nothing elsewhere. */
+    public String advertised() {
+        return AdvertisedAddress.problem(address.toString()) == null ? address.toString() : "";
+    }
+
+    /** Returns the directory of the state machines. */
+    public Path stateDir() {
+        return dataDir.resolve("kv");
     }
 
     /** What this node's store belongs to: it is recorded there, and another node or another number of groups is refused. */

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -19,28 +20,40 @@ import org.jspecify.annotations.Nullable;
 public final class KvConfigReader {
     /** What a node can be told, for people. */
     public static final String USAGE = """
-        usage: examples/kv/bin/flotilla-kv [FILE.properties] [--name=value ...]     (flags override the file)
-               examples/kv/bin/flotilla-kv repair --help      (recover from permanent loss of quorum)
+            usage: flotilla-kv [FILE.properties] [--name=value ...]   run a node
+                   flotilla-kv help                                   list the commands for clients and operators
 
-        The first start needs host.id, data.dir, and either members (to bootstrap a new cluster) or join and
-        host.address (to join an existing one). Settings are recorded: later starts need only data.dir and tls.*.
+            The first start needs host.id, data.dir, and either members (to bootstrap a new cluster) or join and
+            host.address (to join an existing one, or with bootstrap.expect to do either). Settings are recorded:
+            later starts need only data.dir and tls.*. Flags override variables such as FLOTILLA_HOST_ID, which
+            override the file.
 
-          data.dir       data directory (required)
-          host.id        unique name of this node
-          members        Raft addresses of the initial members: n1=10.0.0.1:7001,n2=10.0.0.2:7001,n3=10.0.0.3:7001
-          join           HTTP address of any member, such as 10.0.0.1:7002; adds this node to that cluster, or
-                         replaces its replicas after a disk loss. Waits up to 60 s for the member to come up
-          host.address   Raft address advertised to peers (default: this node's entry in members)
-          host.listen    Raft listen address; 0.0.0.0:7001 or [::]:7001 for all interfaces (default: host.address)
-          deployment     cluster name, the same on every node (default: flotilla-kv, or that of the joined cluster)
-          groups         number of Raft groups, fixed at bootstrap (default: 3, or that of the joined cluster)
-          http.port      HTTP port, 0 for any free port (default: Raft listen port + 1)
-          http.max.body.bytes   maximum size of a request body (default: 3149824)
-          thrift.port    Thrift port, 0 for any free port (default: disabled)
-          threads        size of each thread pool: HTTP, Thrift, apply and read (default: 2)
-          tls.ca, tls.cert, tls.key    PEM files for mutual TLS with peers and Thrift clients; all three or none
-          insecure       true allows plaintext on non-loopback addresses (default: false)
-        """;
+              data.dir       data directory (required)
+              host.id        unique name of this node
+              members        Raft addresses of the initial members: n1=10.0.0.1:7001,n2=10.0.0.2:7001,n3=10.0.0.3:7001
+              join           HTTP addresses of members, such as 10.0.0.1:7002,10.0.0.2:7002; adds this node to their
+                             cluster, or replaces its replicas after a disk loss. Waits up to 60 s for one to come up
+              bootstrap.expect   the number of addresses in join. Those nodes bootstrap a cluster if none of them has
+                             one, so every node can use the same flags at every start
+              host.address   Raft address advertised to peers (default: this node's entry in members)
+              host.listen    Raft listen address; 0.0.0.0:7001 or [::]:7001 for all interfaces (default: host.address)
+              deployment     cluster name, the same on every node (default: flotilla-kv, or that of the joined cluster)
+              groups         number of Raft groups, fixed at bootstrap (default: 3; 32 with bootstrap.expect)
+              replicas       nodes per group in the first configuration (default: every node)
+              replace.after  rebuild the replicas of a node that is down for this long, such as 10m, in the first
+                             configuration (default: off)
+              zone           this node's failure domain; a group's replicas are spread over zones
+              http.port      HTTP port, 0 for any free port (default: Raft listen port + 1)
+              http.max.body.bytes   maximum size of a request body (default: 3149824)
+              http.tls       true serves HTTPS with the tls.* files (default: false)
+              auth.file      file with the tokens and certificate names of each role (default: no access control)
+              auth.token     admin token for requests to the addresses in join; not needed with http.tls
+              thrift.port    Thrift port, 0 for any free port (default: disabled)
+              request.timeout   deadline of a read or write, 100ms to 30s (default: 5s)
+              threads        size of each thread pool: HTTP, Thrift, apply and read (default: 2)
+              tls.ca, tls.cert, tls.key    PEM files for mutual TLS with peers and Thrift clients; all three or none
+              insecure       true allows plaintext on non-loopback addresses (default: false)
+            """;
 
     private static final Set<String> KNOWN = new LinkedHashSet<>(List.of(
             "host.id",
@@ -58,7 +71,19 @@ public final class KvConfigReader {
             "tls.ca",
             "tls.cert",
             "tls.key",
-            "insecure"));
+            "insecure",
+            "bootstrap.expect",
+            "replicas",
+            "replace.after",
+            "zone",
+            "http.tls",
+            "auth.file",
+            "auth.token",
+            "request.timeout"));
+
+    /** What a node takes from its record even if it is given all its settings at every start. */
+    private static final Set<String> IDENTITY = Set.of("host.id", "deployment", "groups", "members", NodeRecord.OTHERS);
+
     private static final String NAME = "[A-Za-z0-9._-]{1,255}";
     private static final int MAX_GROUPS = 100_000;
     private static final int MAX_THREADS = 64;
@@ -72,8 +97,8 @@ public final class KvConfigReader {
     /** Members are those of the record: of them this host may say itself where it is now. */
     private boolean isRecorded;
 
-    private KvConfigReader(List<String> arguments) {
-        settings = new Settings(arguments, KNOWN, problems);
+    private KvConfigReader(List<String> arguments, Map<String, String> environment) {
+        settings = new Settings(arguments, environment, KNOWN, problems);
         String given = settings.get("data.dir");
         dataDir = given == null ? null : path("data.dir", given);
         takeRecord();
@@ -87,8 +112,18 @@ public final class KvConfigReader {
         }
         try {
             Map<String, String> recorded = NodeRecord.read(dataDir);
-            checkOrigin(dataDir, recorded);
+            hasJoined = recorded.containsKey(NodeRecord.OTHERS) && !recorded.containsKey("join");
+            if (Files.exists(dataDir.resolve(NodeRecord.RESTORING))) {
+                problems.add("data.dir " + dataDir + " holds an unfinished restore; empty it and restore again");
+            }
+            if (settings.get("bootstrap.expect") == null) {
+                checkOrigin(dataDir, recorded);
+            } else {
+                recorded.keySet().retainAll(IDENTITY);
+            }
             if (settings.get("members") != null) {
+                recorded.keySet().retainAll(Set.of("deployment", "groups"));
+                settings.addMissing(recorded);
                 return;
             }
             if (settings.get("tls.ca") != null) {
@@ -96,7 +131,6 @@ public final class KvConfigReader {
             }
             settings.addMissing(recorded);
             isRecorded = !recorded.isEmpty();
-            hasJoined = recorded.containsKey(NodeRecord.OTHERS) && !recorded.containsKey("join");
         } catch (IOException e) {
             problems.add("cannot read the settings recorded in data.dir: " + e.getMessage());
         }
@@ -119,7 +153,20 @@ public final class KvConfigReader {
 
     /** @throws KvConfigException with everything that is wrong */
     public static KvConfig read(List<String> arguments) throws KvConfigException {
-        return new KvConfigReader(arguments).read();
+        return read(arguments, Map.of());
+    }
+
+    /** As {@link #read(List)}, with settings from FLOTILLA_ variables too. */
+    public static KvConfig read(List<String> arguments, Map<String, String> environment) throws KvConfigException {
+        return new KvConfigReader(arguments, environment).read();
+    }
+
+    /** Reads the recorded settings of a stopped node, for a command that opens no port. */
+    public static KvConfig stopped(Path dataDir) throws KvConfigException {
+        if (!Files.isDirectory(dataDir.resolve("raft"))) {
+            throw new KvConfigException(List.of("data.dir " + dataDir + " is not a node's data directory"));
+        }
+        return read(List.of("--data.dir=" + dataDir, "--insecure", "--http.tls=false", "--auth.file="));
     }
 
     private KvConfig read() throws KvConfigException {
@@ -129,24 +176,17 @@ public final class KvConfigReader {
         String hostId = name("host.id", settings.require("host.id"));
         String deployment = settings.get("deployment");
         boolean isFounder = settings.get("members") != null;
-        HostPort join = join();
+        ClusterSettings cluster = ClusterSettings.read(settings, problems);
+        HostPort join = join(cluster);
         SortedMap<String, HostPort> members = members(hosts());
         HostPort address = isFounder ? address(hostId, members) : ownAddress(hostId, members);
         String apart = settings.get("host.listen");
         HostPort listen = apart == null ? address : address("host.listen", apart);
         String listening = (apart == null ? "host.address " : "host.listen ") + listen;
         int httpPort = settings.number("http.port", 0, MAX_PORT, listen == null ? 0 : listen.port() + 1);
-        if (listen != null && httpPort == listen.port()) {
-            problems.add("http.port " + httpPort + " is also the port of " + listening);
-        }
-        if (httpPort > MAX_PORT) {
-            problems.add("http.port is required: its default would exceed 65535 with " + listening);
-        }
         int thriftPort = settings.number("thrift.port", 0, MAX_PORT, KvConfig.NO_PORT);
-        if (thriftPort > 0 && (thriftPort == httpPort || (listen != null && thriftPort == listen.port()))) {
-            problems.add("thrift.port " + thriftPort + " is also "
-                    + (thriftPort == httpPort ? "http.port" : "the port of " + listening));
-        }
+        checkPorts(listen, listening, httpPort, thriftPort);
+        ClientSettings clients = clients();
         KvConfig.Tls tls = tls();
         boolean insecure = settings.flag("insecure");
         checkPlaintext(members, listen, tls != null, insecure);
@@ -175,16 +215,49 @@ public final class KvConfigReader {
                 thriftPort,
                 threads,
                 tls,
-                insecure);
+                insecure,
+                cluster,
+                clients);
     }
 
-    private @Nullable HostPort join() {
+    private void checkPorts(@Nullable HostPort listen, String listening, int httpPort, int thriftPort) {
+        if (listen != null && httpPort == listen.port()) {
+            problems.add("http.port " + httpPort + " is also the port of " + listening);
+        }
+        if (httpPort > MAX_PORT) {
+            problems.add("http.port is required: its default would exceed 65535 with " + listening);
+        }
+        if (thriftPort > 0 && (thriftPort == httpPort || (listen != null && thriftPort == listen.port()))) {
+            problems.add("thrift.port " + thriftPort + " is also "
+                    + (thriftPort == httpPort ? "http.port" : "the port of " + listening));
+        }
+    }
+
+    private @Nullable HostPort join(ClusterSettings cluster) {
         String text = settings.get("join");
         if (text != null && settings.get("members") != null && !isRecorded) {
             problems.add("members and join are both given; use members to bootstrap a new cluster, or join to "
                     + "enter an existing one");
         }
-        return text == null ? null : address("join", text);
+        return cluster.seeds().isEmpty() ? null : cluster.seeds().get(0);
+    }
+
+    private ClientSettings clients() {
+        boolean https = settings.flag("http.tls");
+        if (https && settings.get("tls.cert") == null) {
+            problems.add("http.tls needs tls.ca, tls.cert and tls.key");
+        }
+        Duration timeout = settings.duration("request.timeout", ClientSettings.DEFAULT_TIMEOUT);
+        if (timeout.toMillis() < 100 || timeout.toMillis() > 30_000) {
+            problems.add("request.timeout must be within 100ms..30s, not " + settings.get("request.timeout"));
+        }
+        String token = settings.get("auth.token");
+        if (token != null && !token.matches("[!-~]+")) {
+            problems.add("auth.token must be printable ASCII without spaces");
+        }
+        Path authFile = file("auth.file");
+
+        return new ClientSettings(https, authFile == null ? null : authFile.toAbsolutePath(), token, timeout);
     }
 
     /** The hosts that are known, as text. */
@@ -233,7 +306,7 @@ public final class KvConfigReader {
             } else if (at != null) {
                 members.put(id, at);
                 String other = owners.putIfAbsent(at, id);
-                if (other != null) {
+                if (other != null && !isRecorded) { // a node may have moved to a former address of another
                     problems.add("members gives the address " + at + " to both " + other + " and " + id);
                 }
                 if (at.isWildcard()) {

@@ -1,5 +1,8 @@
 package io.flotilla.example.kv.config;
 
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.HostPort;
 import java.io.IOException;
 import java.io.Reader;
@@ -24,20 +27,22 @@ public final class NodeRecord {
     /** In place of {@code members} where the host is no founder: the other hosts. */
     static final String OTHERS = "others";
 
+    /** A file of this name marks a data directory whose restore has not finished. */
+    public static final String RESTORING = "restore.incomplete";
+
     private static final String FILE = "node.properties";
 
     private NodeRecord() {}
 
     /** What was recorded, by the names of the settings; empty if nothing was. @throws IOException if it cannot be read */
     public static Map<String, String> read(Path dataDir) throws IOException {
-        Properties properties = load(dataDir);
+        Properties properties = load(dataDir.resolve(FILE));
         Map<String, String> settings = new TreeMap<>();
         properties.stringPropertyNames().forEach(name -> settings.put(name, properties.getProperty(name)));
         return settings;
     }
 
-    private static Properties load(Path dataDir) throws IOException {
-        Path file = dataDir.resolve(FILE);
+    static Properties load(Path file) throws IOException {
         Properties properties = new Properties();
         if (Files.exists(file)) {
             try (Reader reader = Files.newBufferedReader(file)) {
@@ -80,24 +85,55 @@ public final class NodeRecord {
                         .map(host -> host.getKey() + "=" + host.getValue())
                         .collect(Collectors.joining(",")));
         if (join != null) {
-            settings.setProperty("join", join.toString());
+            settings.setProperty(
+                    "join",
+                    config.cluster().seeds().stream().map(HostPort::toString).collect(Collectors.joining(",")));
         }
-        if (!settings.equals(load(config.dataDir()))) {
-            replace(config.dataDir(), settings);
+        putOptional(config.cluster(), config.clients(), settings);
+        store(
+                config.dataDir().resolve(FILE),
+                settings,
+                "Settings of the last start. Later starts need only --data.dir and tls.*.");
+    }
+
+    /** Access control is recorded too, so that a restart with fewer flags does not turn it off. */
+    private static void putOptional(ClusterSettings cluster, ClientSettings clients, Properties settings) {
+        if (cluster.needsConfig()) {
+            settings.setProperty("replicas", Integer.toString(cluster.replicas()));
+            settings.setProperty("replace.after", Durations.format(cluster.replaceAfter()));
         }
-        try (FileChannel directory = FileChannel.open(config.dataDir(), StandardOpenOption.READ)) {
+        if (!cluster.zone().isEmpty()) {
+            settings.setProperty("zone", cluster.zone());
+        }
+        if (clients.https()) {
+            settings.setProperty("http.tls", "true");
+        }
+        if (clients.authFile() != null) {
+            settings.setProperty("auth.file", clients.authFile().toString());
+        }
+        if (!clients.timeout().equals(ClientSettings.DEFAULT_TIMEOUT)) {
+            settings.setProperty("request.timeout", Durations.format(clients.timeout()));
+        }
+    }
+
+    /** Makes a file hold these properties, atomically and durably. */
+    static void store(Path file, Properties settings, String comment) throws IOException {
+        if (!settings.equals(load(file))) {
+            replace(file, settings, comment);
+        }
+        try (FileChannel directory = FileChannel.open(requireNonNull(file.getParent()), StandardOpenOption.READ)) {
             directory.force(true); // also what a killed process has renamed
         }
     }
 
-    private static void replace(Path dataDir, Properties settings) throws IOException {
+    private static void replace(Path file, Properties settings, String comment) throws IOException {
         StringWriter text = new StringWriter();
-        settings.store(text, "Settings of the last start. Later starts need only --data.dir and tls.*.");
-        Path fresh = dataDir.resolve(FILE + ".new");
+        settings.store(text, comment);
+        Path fresh = file.resolveSibling(file.getFileName() + ".new");
         Files.writeString(fresh, text.toString());
         try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
             channel.force(true);
         }
-        Files.move(fresh, dataDir.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
+        Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
     }
 }

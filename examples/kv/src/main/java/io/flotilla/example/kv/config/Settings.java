@@ -1,11 +1,15 @@
 package io.flotilla.example.kv.config;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.example.kv.api.Durations;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -17,6 +21,7 @@ public final class Settings {
     private final Map<String, String> values = new TreeMap<>();
     private final Set<String> known;
     private final List<String> problems;
+    private final Set<String> flags = new HashSet<>();
     private boolean isRead = true;
 
     /**
@@ -40,7 +45,7 @@ public final class Settings {
                 }
             }
         }
-        Set<String> flags = new HashSet<>();
+
         for (String argument : arguments) {
             if (argument.startsWith("--")) {
                 int equals = argument.indexOf('=');
@@ -50,6 +55,30 @@ public final class Settings {
                 }
                 put("flag --" + name, name, equals < 0 ? "true" : argument.substring(equals + 1));
             }
+        }
+    }
+
+    /** As the other constructor. Variables such as FLOTILLA_HOST_ID override the file, and flags override them. */
+    Settings(List<String> arguments, Map<String, String> environment, Set<String> known, List<String> problems) {
+        this(arguments, known, problems);
+        // Other FLOTILLA_ variables are ignored: Kubernetes sets some for a service of that name.
+        for (String name : known) {
+            String value =
+                    environment.get("FLOTILLA_" + name.toUpperCase(Locale.ROOT).replace('.', '_'));
+            if (value != null && !flags.contains(name)) {
+                values.put(name, plain(value));
+            }
+        }
+    }
+
+    /** A duration, or {@code otherwise} if it is not given or wrong. */
+    Duration duration(String name, Duration otherwise) {
+        String value = get(name);
+        try {
+            return value == null ? otherwise : Durations.parse(name, value);
+        } catch (FlotillaException e) {
+            problems.add(String.valueOf(e.getMessage()));
+            return otherwise;
         }
     }
 

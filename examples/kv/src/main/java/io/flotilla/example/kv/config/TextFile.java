@@ -11,13 +11,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Reads a UTF-8 or UTF-16 text file, with or without a byte-order mark. */
-final class TextFile {
+public final class TextFile {
     private static final char BYTE_ORDER_MARK = '\ufeff';
 
     private TextFile() {}
 
     /** The text, without a byte-order mark. @throws IOException if it cannot be read; of text in another encoding it says where it stops being UTF-8 */
-    static String read(Path file) throws IOException {
+    public static String read(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         Charset charset = charset(bytes);
         CharBuffer text = CharBuffer.allocate(bytes.length);

@@ -201,6 +201,7 @@ public final class Demo {
         say("  curl -X POST '" + url + "&val=world'");
         say("  curl '" + url + "&sync=true'");
         say("  curl 'http://127.0.0.1:" + port + "/raft/info'");
+        say("The console is at http://127.0.0.1:" + port + "/ui/");
         if (!cluster.thriftPorts().isEmpty()) {
             say("Thrift is served on the ports " + cluster.thriftPorts());
         }

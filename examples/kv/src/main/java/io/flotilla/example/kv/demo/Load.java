@@ -43,6 +43,7 @@ final class Load {
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean ended;
     private volatile long killedAtNs;
+    private long intervalNs;
 
     Load(Records records, List<NodeProcess> nodes, int groups, int clients) {
         this.records = records;
@@ -55,6 +56,12 @@ final class Load {
             int client = i;
             threads.add(new Thread(() -> write(client), "client-" + client));
         }
+    }
+
+    /** Limits the clients to this many writes a second in total. Call it before {@link #start}. */
+    Load paced(int perSecond) {
+        intervalNs = TimeUnit.SECONDS.toNanos(threads.size()) / perSecond;
+        return this;
     }
 
     void start() {
@@ -127,7 +134,9 @@ final class Load {
         nodes.forEach(node -> connections.add(new NodeClient(node.httpPort())));
         int at = client % nodes.size();
         for (int number = take(); number < records.count(); number = take()) {
+            long dueNs = System.nanoTime() + intervalNs;
             at = write(number, connections, at);
+            LockSupport.parkNanos(dueNs - System.nanoTime());
         }
         connections.forEach(NodeClient::close);
     }

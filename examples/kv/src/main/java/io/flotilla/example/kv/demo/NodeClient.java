@@ -1,7 +1,10 @@
 package io.flotilla.example.kv.demo;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -71,6 +74,46 @@ public final class NodeClient implements AutoCloseable {
     /** Reads a value as bytes, linearizably, from the node's own replica. */
     public Reply get(String key) throws IOException {
         return request("GET", "/raft/key?raw=true&sync=true&key=" + key, new byte[0]);
+    }
+
+    /** Stores a value if the key has this revision. */
+    public Reply putIf(String key, byte[] value, long revision) throws IOException {
+        return request("POST", "/raft/key?key=" + key + "&ifRevision=" + revision, form(value));
+    }
+
+    /** Sends a JSON body. */
+    public Reply json(String method, String target, String body) throws IOException {
+        return request(method, target, body.getBytes(UTF_8));
+    }
+
+    /** Returns the result of a GET. @throws IOException unless it succeeds */
+    public JsonElement result(String target) throws IOException {
+        Reply reply = get(target, false);
+        if (reply.status() != 200) {
+            throw new IOException(target + " returned " + reply.text());
+        }
+        return JsonParser.parseString(reply.text()).getAsJsonObject().get("result");
+    }
+
+    /** Changes fields of the cluster's configuration, given as JSON without braces. @throws IOException unless that succeeds */
+    public void configure(String fields) throws IOException {
+        Reply reply = json(
+                "PUT",
+                "/raft/config",
+                "{\"version\":" + result("/raft/config").getAsJsonObject().get("version") + "," + fields + "}");
+        if (reply.status() != 200) {
+            throw new IOException("the configuration was refused: " + reply.text());
+        }
+    }
+
+    /** Returns the sum of the series in /metrics that start with a text. */
+    double metric(String start) throws IOException {
+        return get("/metrics", false)
+                .text()
+                .lines()
+                .filter(line -> line.startsWith(start))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+                .sum();
     }
 
     /** Removes a value. @throws IOException if no answer came: the outcome is not known */

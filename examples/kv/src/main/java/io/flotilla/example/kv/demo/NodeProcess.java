@@ -80,6 +80,15 @@ public final class NodeProcess {
                 .with("--host.address=127.0.0.1:" + raftPort, "--join=127.0.0.1:" + memberHttpPort);
     }
 
+    /** A node that finds its cluster through seeds, given as HTTP addresses; nothing runs yet. */
+    static NodeProcess seeded(String id, int httpPort, int raftPort, Path directory, List<String> seeds) {
+        return new NodeProcess(id, httpPort, raftPort, directory)
+                .with(
+                        "--host.address=127.0.0.1:" + raftPort,
+                        "--join=" + String.join(",", seeds),
+                        "--bootstrap.expect=" + seeds.size());
+    }
+
     /** Adds settings, such as {@code --thrift.port=7004}, to those that it is started with. */
     public NodeProcess with(String... settings) {
         command.addAll(List.of(settings));

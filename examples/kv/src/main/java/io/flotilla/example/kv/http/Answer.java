@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * @param contentType of the body
  * @param body its bytes
  * @param retryAfterSeconds when to try again; 0 for no advice
- * @param allowedMethods the methods that the path knows, separated by commas; empty to say nothing of them
+ * @param headers further headers, each preceded by CRLF
  */
 @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
-record Answer(int status, String contentType, byte[] body, int retryAfterSeconds, String allowedMethods) {
+record Answer(int status, String contentType, byte[] body, int retryAfterSeconds, String headers) {
     private static final String JSON = "application/json; charset=utf-8";
     private static final String BYTES = "application/octet-stream";
     private static final int RETRY_AFTER_SECONDS = 1;
@@ -55,7 +55,7 @@ record Answer(int status, String contentType, byte[] body, int retryAfterSeconds
 
     /** Success, with bytes alone. */
     static Answer raw(byte[] bytes) {
-        return new Answer(200, BYTES, bytes, 0, "");
+        return content(BYTES, bytes).with("x-content-type-options", "nosniff");
     }
 
     /** An error; {@code outcome} says whether the request may have had an effect. */
@@ -68,8 +68,27 @@ record Answer(int status, String contentType, byte[] body, int retryAfterSeconds
         return new Answer(status, JSON, Json.write(envelope).getBytes(UTF_8), retryAfter, "");
     }
 
-    /** The same, naming the methods that are allowed. */
+    /** The same, naming the methods that are allowed, if any are given. */
     Answer allowing(String methods) {
-        return new Answer(status, contentType, body, retryAfterSeconds, methods);
+        return methods.isEmpty() ? this : with("allow", methods);
+    }
+
+    /** The same with another header. The value must not come from a client. */
+    Answer with(String name, String value) {
+        return new Answer(status, contentType, body, retryAfterSeconds, headers + "\r\n" + name + ": " + value);
+    }
+
+    Answer withRevision(long revision) {
+        return with("flotilla-revision", Long.toString(revision));
+    }
+
+    /** Success, with a body that is not an envelope. */
+    static Answer content(String type, byte[] body) {
+        return new Answer(200, type, body, 0, "");
+    }
+
+    /** An envelope with other fields than usual. */
+    static Answer json(int status, Object envelope) {
+        return new Answer(status, JSON, Json.bytes(envelope), 0, "");
     }
 }

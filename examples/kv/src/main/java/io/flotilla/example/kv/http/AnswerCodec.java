@@ -35,13 +35,12 @@ final class AnswerCodec {
      * What is the same for a second.
      *
      * @param date as a header (RFC 9110 §6.6.1)
-     * @param done what nearly every write is answered
+     *
      */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
-    private record Second(long number, String date, byte[] done) {
+    private record Second(long number, String date) {
         static Second of(long number) {
             String date = "\r\ndate: " + DATE.format(Instant.ofEpochSecond(number));
-            return new Second(number, date, bytes(Answer.DONE, Connection.STAYS, false, date));
+            return new Second(number, date);
         }
     }
 
@@ -58,8 +57,6 @@ final class AnswerCodec {
      *
      * @param isHead the request was a HEAD, whose answer has the length of the body and not the body
      */
-    @SuppressWarnings(
-            "ReferenceEquality") // there is one such object, and to compare its bytes would cost what they save
     static ByteBuf encode(Answer answer, Connection connection, boolean isHead) {
         long second = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
         Second at = now;
@@ -67,8 +64,7 @@ final class AnswerCodec {
             at = Second.of(second);
             now = at;
         }
-        boolean isUsual = answer == Answer.DONE && connection == Connection.STAYS && !isHead;
-        return Unpooled.wrappedBuffer(isUsual ? at.done : bytes(answer, connection, isHead, at.date));
+        return Unpooled.wrappedBuffer(bytes(answer, connection, isHead, at.date));
     }
 
     /** Tells a client that its body is welcome. */
@@ -87,10 +83,8 @@ final class AnswerCodec {
                 .append("\r\ncontent-length: ")
                 .append(answer.body().length)
                 .append(date)
-                .append(connection.header);
-        if (!answer.allowedMethods().isEmpty()) {
-            head.append("\r\nallow: ").append(answer.allowedMethods());
-        }
+                .append(connection.header)
+                .append(answer.headers());
         if (answer.retryAfterSeconds() > 0) {
             head.append("\r\nretry-after: ").append(answer.retryAfterSeconds());
         }

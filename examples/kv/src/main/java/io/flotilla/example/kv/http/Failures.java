@@ -22,13 +22,19 @@ final class Failures {
         return answer(Failure.ofWrite(failure));
     }
 
-    private static Answer answer(Failure failure) {
+    static Answer answer(Failure failure) {
         return failure.outcome() == Outcome.APPLIED
                 ? Answer.DONE
                 : Answer.error(status(failure.cause()), failure.message(), failure.outcome());
     }
 
-    private static int status(Throwable failure) {
+    static int status(Throwable failure) {
+        if (failure instanceof FlotillaException.ConfigChanged) {
+            return 409;
+        }
+        if (failure instanceof FlotillaException.Unsupported) {
+            return 501;
+        }
         if (!(failure instanceof FlotillaException)) {
             return 500;
         }

@@ -112,7 +112,12 @@ final class HttpConnection extends Conversation {
         AnswerCodec.Connection kept = isOld ? AnswerCodec.Connection.KEPT : AnswerCodec.Connection.STAYS;
         boolean isKept = HttpUtil.isKeepAlive(request);
         boolean isHead = request.method().equals(HttpMethod.HEAD);
-        Request whole = Request.of(request.method().name(), request.uri(), type, bytes);
+        Request whole = Request.of(
+                request.method().name(),
+                request.uri(),
+                type,
+                bytes,
+                Sender.of(request.headers(), ctx.channel(), router.access()));
         serve(ctx, router.answer(whole), answer -> {
             if (isKept && !endsWithNextAnswer()) {
                 answer(ctx, AnswerCodec.encode(answer, kept, isHead));

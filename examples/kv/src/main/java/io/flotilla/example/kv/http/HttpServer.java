@@ -2,6 +2,9 @@ package io.flotilla.example.kv.http;
 
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.Role;
+import io.flotilla.example.kv.api.SeedInfo;
+import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.Conversation;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.SenderWatch;
@@ -13,6 +16,8 @@ import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.flow.FlowControlHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.function.Supplier;
 
 /** The HTTP server of a node, on event loops of its own or on those of the engine. */
 public final class HttpServer implements AutoCloseable {
@@ -23,15 +28,45 @@ public final class HttpServer implements AutoCloseable {
     private final DirectMemory.Share memory = DirectMemory.ofJvm().share();
     private final Listener listener;
 
-    /** Binds a listener whose connections are greeted so. */
-    private interface Binding {
-        Listener bind(Listener.Greeter greeter) throws IOException;
+    private final PortSecurity security;
+
+    private HttpServer(
+            InetSocketAddress address, Listener.Loops loops, HttpLimits limits, PortSecurity security, Router router)
+            throws IOException {
+        this.router = router;
+        this.limits = limits;
+        this.security = security;
+        try {
+            this.listener = loops.listen("HTTP", address, limits.connections(), this::greet);
+        } catch (IOException e) {
+            security.close();
+            throw e;
+        }
     }
 
-    private HttpServer(HttpLimits limits, KvService service, Binding binding) throws IOException {
-        this.router = new Router(service);
-        this.limits = limits;
-        this.listener = binding.bind(this::greet);
+    /** Listens. Blocks until the address is bound. Nothing here blocks the event loops. */
+    public static HttpServer start(
+            InetSocketAddress address,
+            Listener.Loops loops,
+            HttpLimits limits,
+            PortSecurity security,
+            KvService service)
+            throws IOException {
+        return new HttpServer(address, loops, limits, security, new Router(service, security.access()));
+    }
+
+    /** Listens for a node that has not found its cluster yet. It answers only other seeds and liveness probes. */
+    public static HttpServer waiting(
+            InetSocketAddress address, PortSecurity security, Supplier<SeedInfo> seed, Supplier<String> reason)
+            throws IOException {
+        List<Route> routes = List.of(
+                Route.immediate("/healthz", Role.NONE, () -> Answer.DONE),
+                Route.immediate("/raft/seed", Role.READ, () -> Answer.ok(seed.get())));
+        Route.Handler others = request -> {
+            throw new BadRequestException(503, "this node has no cluster yet; " + reason.get());
+        };
+        return new HttpServer(
+                address, Listener.own(1), HttpLimits.DEFAULT, security, new Router(routes, security.access(), others));
     }
 
     /**
@@ -43,8 +78,7 @@ public final class HttpServer implements AutoCloseable {
      */
     public static HttpServer start(InetSocketAddress address, int threads, HttpLimits limits, KvService service)
             throws IOException {
-        return new HttpServer(
-                limits, service, greeter -> Listener.start("HTTP", address, threads, limits.connections(), greeter));
+        return start(address, Listener.own(threads), limits, PortSecurity.NONE, service);
     }
 
     /**
@@ -55,8 +89,7 @@ public final class HttpServer implements AutoCloseable {
     public static HttpServer start(
             InetSocketAddress address, ServerBootstrap server, HttpLimits limits, KvService service)
             throws IOException {
-        return new HttpServer(
-                limits, service, greeter -> Listener.start("HTTP", address, server, limits.connections(), greeter));
+        return start(address, Listener.shared(() -> server), limits, PortSecurity.NONE, service);
     }
 
     /** The port that is really listened on. */
@@ -68,6 +101,7 @@ public final class HttpServer implements AutoCloseable {
     @Override
     public void close() {
         listener.close();
+        security.close();
     }
 
     private void greet(ChannelPipeline pipeline, boolean oneTooMany) {
@@ -76,6 +110,7 @@ public final class HttpServer implements AutoCloseable {
                 .setMaxHeaderSize(limits.headerBytes())
                 .setMaxChunkSize(CHUNK_BYTES));
         SenderWatch watch = new SenderWatch(limits.patience());
+        security.install(pipeline);
         pipeline.addLast(watch, decoder);
         if (oneTooMany) {
             String message = "all " + limits.connections() + " connections are in use";

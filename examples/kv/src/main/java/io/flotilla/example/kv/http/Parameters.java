@@ -73,4 +73,23 @@ final class Parameters {
     boolean isEmpty() {
         return values.isEmpty();
     }
+
+    /** The value of a parameter; empty if it is not given. */
+    byte[] orEmpty(String name) {
+        return values.getOrDefault(name, new byte[0]);
+    }
+
+    String text(String name) throws BadRequestException {
+        return new String(require(name), UTF_8);
+    }
+
+    /** A required whole number of at least 0. */
+    long number(String name) throws BadRequestException {
+        String text = text(name);
+        if (!text.matches("[0-9]{1,18}")) {
+            throw new BadRequestException(
+                    "parameter \"" + name + "\" must be a whole number of at least 0, not \"" + text + "\"");
+        }
+        return Long.parseLong(text);
+    }
 }

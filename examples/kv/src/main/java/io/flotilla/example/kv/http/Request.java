@@ -1,5 +1,7 @@
 package io.flotilla.example.kv.http;
 
+import io.flotilla.example.kv.api.Caller;
+
 /**
  * One whole request.
  *
@@ -8,21 +10,26 @@ package io.flotilla.example.kv.http;
  * @param query what stands after the question mark, not decoded; empty when there is none
  * @param contentType of the body, without its parameters, in lower case; empty when not said
  * @param body the bytes of the body; empty when there is none
+ * @param sender who sent it
  */
 @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
-record Request(String method, String path, String query, String contentType, byte[] body) {
+record Request(String method, String path, String query, String contentType, byte[] body, Sender sender) {
     private static final String FORM = "application/x-www-form-urlencoded";
     private static final String ORIGIN = "http://";
 
     /** Makes a request from what Netty read. */
     static Request of(String method, String uri, String contentTypeHeader, byte[] body) {
+        return of(method, uri, contentTypeHeader, body, new Sender(Caller.UNRESTRICTED, null, false));
+    }
+
+    static Request of(String method, String uri, String contentTypeHeader, byte[] body, Sender sender) {
         String target = withoutOrigin(uri);
         int question = target.indexOf('?');
         String path = question < 0 ? target : target.substring(0, question);
         String query = question < 0 ? "" : target.substring(question + 1);
         int semicolon = contentTypeHeader.indexOf(';');
         String type = semicolon < 0 ? contentTypeHeader : contentTypeHeader.substring(0, semicolon);
-        return new Request(method, path, query, type.strip().toLowerCase(java.util.Locale.ROOT), body);
+        return new Request(method, path, query, type.strip().toLowerCase(java.util.Locale.ROOT), body, sender);
     }
 
     /** Clients that believe to speak to a proxy send the whole URL (RFC 9112 §3.2.2). */
@@ -34,10 +41,16 @@ record Request(String method, String path, String query, String contentType, byt
         return slash < 0 ? "/" : uri.substring(slash);
     }
 
-    /** The parameters of query and form body together. */
-    Parameters parameters() throws BadRequestException {
+    /** The parameters of the query alone, for a request whose body is JSON. */
+    Parameters queryParameters() throws BadRequestException {
         Parameters parameters = new Parameters();
         parameters.addQuery(query);
+        return parameters;
+    }
+
+    /** The parameters of query and form body together. */
+    Parameters parameters() throws BadRequestException {
+        Parameters parameters = queryParameters();
         if (body.length > 0) {
             if (!contentType.equals(FORM)) {
                 throw new BadRequestException("a body must be of type " + FORM + ", not \"" + contentType + "\"");

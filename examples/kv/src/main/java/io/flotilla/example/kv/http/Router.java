@@ -2,250 +2,150 @@ package io.flotilla.example.kv.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.GroupInfo;
-import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.Caller;
+import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.KvService;
-import io.flotilla.example.kv.api.MemberChange;
-import io.flotilla.example.kv.store.KvCommand;
-import io.flotilla.example.kv.store.KvValue;
+import io.flotilla.example.kv.api.Role;
+import io.flotilla.example.kv.security.AccessControl;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/**
- * What each path does.
- *
- * <pre>
- *   GET    /raft/key?key=K[&amp;sync=true][&amp;raw=true]   {"value": text or null, "revision": n}; raw: the bytes alone, 404 if absent
- *   POST   /raft/key?key=K&amp;val=V                    "OK"; parameters in the query or a form body
- *   DELETE /raft/key?key=K                          "OK"
- *   GET    /raft/info                               an array with an object per group
- *   GET    /raft/members                            what a host has to know to join: {"deployment","groups","hosts"}
- *   POST   /raft/join?addr=HOST:PORT[&amp;host=ID]      202 "waits for ID"; "OK" once that host has a vote in every group
- *   DELETE /raft/del?addr=HOST:PORT or host=ID      202 "ID is leaving"; "OK" once it is a member of none
- *   POST   /raft/cancel                             "OK" once no membership change is pending
- *   POST   /raft/resume?group=N                     "OK" once this host's replica of a group that failed has started again
- *   GET    /healthz                                 200 while the process serves HTTP
- *   GET    /readyz                                  200 while every group can be read and written here
- * </pre>
- *
- * <p>HEAD is GET without the body. Parameters that a path does not know are refused, but for paths that take none.
- */
+/** Finds the route of a request, checks that its sender may use it, and audits admin actions. Thread safe. */
 final class Router {
-    private final KvService service;
+    private static final Logger AUDIT = LoggerFactory.getLogger("audit");
+
+    private final Map<String, List<Route>> byPath = new LinkedHashMap<>();
+    private final AccessControl access;
+    /** Answers paths that have no route. */
+    private final Route.Handler fallback;
 
     Router(KvService service) {
-        this.service = service;
+        this(service, AccessControl.OPEN);
+    }
+
+    Router(KvService service, AccessControl access) {
+        this(
+                Stream.of(
+                                new KeyRoutes(service).routes(),
+                                new NodeRoutes(service).routes(),
+                                new AdminRoutes(service).routes(),
+                                ConsoleFiles.routes())
+                        .flatMap(List::stream)
+                        .toList(),
+                access,
+                null);
+    }
+
+    /** @param fallback null to answer other paths with 404 */
+    Router(List<Route> routes, AccessControl access, Route.@Nullable Handler fallback) {
+        routes.forEach(route ->
+                byPath.computeIfAbsent(route.path(), path -> new ArrayList<>()).add(route));
+        this.access = access;
+        this.fallback = fallback != null ? fallback : this::unknown;
+    }
+
+    AccessControl access() {
+        return access;
     }
 
     /** Answers a request; never throws, and the future never fails. */
     CompletableFuture<Answer> answer(Request request) {
         try {
-            return switch (request.path()) {
-                case "/raft/key" -> key(request);
-                case "/raft/info" -> readOnly(request, () -> Answer.ok(info()));
-                case "/raft/members" ->
-                    readOnly(request, () -> Answer.ok(service.deployment().fields()));
-                case "/raft/join" -> join(request);
-                case "/raft/del" -> remove(request);
-                case "/raft/cancel" -> cancel(request);
-                case "/raft/resume" -> resume(request);
-                case "/healthz" -> readOnly(request, () -> Answer.ok("OK"));
-                case "/readyz" -> readOnly(request, this::readiness);
-                default ->
-                    throw new BadRequestException(
-                            404,
-                            "unknown path " + request.path()
-                                    + "; valid paths: /raft/key, /raft/info, /raft/members, /raft/join, /raft/del, "
-                                    + "/raft/cancel, /raft/resume, /healthz, /readyz");
-            };
-        } catch (BadRequestException | RuntimeException e) {
-            return CompletableFuture.completedFuture(Failures.ofRead(e)); // nothing was begun
-        }
-    }
-
-    private CompletableFuture<Answer> key(Request request) throws BadRequestException {
-        return switch (request.method()) {
-            case "GET", "HEAD" -> get(request.parameters().only("key", "sync", "raw"));
-            case "POST" -> post(request.parameters().only("key", "val"));
-            case "DELETE" -> delete(request.parameters().only("key"));
-            default -> throw wrongMethod(request, "GET, HEAD, POST, DELETE");
-        };
-    }
-
-    private CompletableFuture<Answer> get(Parameters parameters) throws BadRequestException {
-        byte[] key = keyOf(parameters);
-        boolean raw = parameters.isTrue("raw");
-        return service.get(key, parameters.isTrue("sync"))
-                .handle((value, failure) -> failure != null ? Failures.ofRead(failure) : value(value, raw));
-    }
-
-    private CompletableFuture<Answer> post(Parameters parameters) throws BadRequestException {
-        byte[] key = keyOf(parameters);
-        byte[] value = parameters.require("val");
-        if (value.length > KvCommand.MAX_VALUE_BYTES) {
-            throw new BadRequestException(
-                    413,
-                    "a value of " + value.length + " bytes is too long; at most " + KvCommand.MAX_VALUE_BYTES
-                            + " are allowed");
-        }
-        return written(service.put(key, value));
-    }
-
-    private CompletableFuture<Answer> delete(Parameters parameters) throws BadRequestException {
-        return written(service.delete(keyOf(parameters)));
-    }
-
-    private CompletableFuture<Answer> join(Request request) throws BadRequestException {
-        if (!request.method().equals("POST")) {
-            throw wrongMethod(request, "POST");
-        }
-        HostParameters host = HostParameters.of(request.parameters().only("addr", "host", "store"));
-        return changed(service.join(host.requiredAddress(), host.id(), host.store()));
-    }
-
-    private CompletableFuture<Answer> remove(Request request) throws BadRequestException {
-        if (!request.method().equals("DELETE")) {
-            throw wrongMethod(request, "DELETE");
-        }
-        HostParameters host = HostParameters.of(request.parameters().only("addr", "host", "store"));
-        if ((host.address() == null) == (host.id() == null)) {
-            throw new BadRequestException("give exactly one of the parameters \"addr\" and \"host\"");
-        }
-        return changed(service.remove(host.address(), host.id()));
-    }
-
-    private CompletableFuture<Answer> cancel(Request request) throws BadRequestException {
-        if (!request.method().equals("POST")) {
-            throw wrongMethod(request, "POST");
-        }
-        if (!request.parameters().isEmpty()) {
-            throw new BadRequestException("/raft/cancel takes no parameters; it cancels all pending changes");
-        }
-        return changed(service.cancel());
-    }
-
-    private CompletableFuture<Answer> resume(Request request) throws BadRequestException {
-        if (!request.method().equals("POST")) {
-            throw wrongMethod(request, "POST");
-        }
-        String group = new String(request.parameters().only("group").require("group"), UTF_8);
-        try {
-            return service.resume(Long.parseLong(group))
-                    .handle((nothing, failure) -> failure != null ? Failures.ofWrite(failure) : Answer.DONE);
-        } catch (NumberFormatException e) {
-            throw new BadRequestException("parameter \"group\" must be the number of a group, not \"" + group + "\"");
-        }
-    }
-
-    private static CompletableFuture<Answer> changed(CompletableFuture<MemberChange> change) {
-        return change.handle((found, failure) -> failure != null ? Failures.ofWrite(failure) : answer(found));
-    }
-
-    private static Answer answer(MemberChange change) {
-        return switch (change.state()) {
-            case DONE -> Answer.ok(change.words(), change.detail());
-            case UNDER_WAY -> Answer.accepted(change.words(), change.detail());
-            case CONFLICT -> Answer.error(409, change.words(), Outcome.NOT_APPLIED);
-            case UNKNOWN -> Answer.error(404, change.words(), Outcome.NOT_APPLIED);
-        };
-    }
-
-    private static CompletableFuture<Answer> written(CompletableFuture<Long> write) {
-        return write.handle((index, failure) -> failure != null ? Failures.ofWrite(failure) : Answer.DONE);
-    }
-
-    private static Answer value(KvValue found, boolean raw) {
-        byte[] bytes = found.value();
-        if (raw) {
-            return bytes == null ? Answer.ABSENT : Answer.raw(bytes);
-        }
-        Map<String, @Nullable Object> result = new LinkedHashMap<>();
-        result.put("value", bytes == null ? null : new String(bytes, UTF_8));
-        result.put("revision", found.revision());
-        return Answer.ok(result);
-    }
-
-    private Answer readiness() {
-        String reason = service.notReady();
-        String warnings = String.join("; ", service.warnings());
-        if (reason.isEmpty()) {
-            return Answer.ok("OK", warnings);
-        }
-        return Answer.error(503, warnings.isEmpty() ? reason : reason + "\n" + warnings, Outcome.NOT_APPLIED);
-    }
-
-    /** The fields of the model under its names, and more of ours. */
-    private List<Map<String, Object>> info() {
-        Map<String, String> addresses = service.addresses();
-        List<Map<String, Object>> groups = new ArrayList<>();
-        for (GroupInfo group : service.groups()) {
-            Map<String, Object> fields = new LinkedHashMap<>();
-            fields.put("ClusterId", group.groupId());
-            fields.put("ConfigChangeId", group.membershipIndex());
-            fields.put("Nodes", members(group.membership().voters(), addresses));
-            fields.put("Observers", members(group.membership().learners(), addresses));
-            fields.put("Members", roles(group, addresses));
-            fields.put("LeaderId", group.leader().replicaId());
-            fields.put("LeaderValid", group.leader().isKnown());
-            fields.put("LeaderHost", group.leader().hostId());
-            fields.put("ReplicaId", group.replicaId());
-            fields.put("Role", group.role());
-            fields.put("Term", group.leader().term());
-            fields.put("LastIndex", group.lastIndex());
-            fields.put("CommitIndex", group.commitIndex());
-            fields.put("AppliedIndex", group.appliedIndex());
-            fields.put("Status", group.status());
-            groups.add(fields);
-        }
-        return groups;
-    }
-
-    private static Map<String, String> members(SortedMap<Long, String> hosts, Map<String, String> addresses) {
-        Map<String, String> members = new LinkedHashMap<>();
-        hosts.forEach(
-                (replicaId, hostId) -> members.put(Long.toString(replicaId), addresses.getOrDefault(hostId, hostId)));
-        return members;
-    }
-
-    private static List<Map<String, Object>> roles(GroupInfo group, Map<String, String> addresses) {
-        List<Map<String, Object>> members = new ArrayList<>();
-        group.membership().members().forEach((replicaId, member) -> {
-            Map<String, Object> fields = new LinkedHashMap<>();
-            fields.put("ReplicaId", replicaId);
-            fields.put("Host", member.hostId());
-            fields.put("Address", addresses.getOrDefault(member.hostId(), member.address()));
-            fields.put("Role", member.role().words());
-            fields.put("Becomes", member.target().words());
-            Long matched = group.matched().get(replicaId);
-            if (matched != null) {
-                fields.put("MatchIndex", matched);
+            List<Route> routes = byPath.get(request.path());
+            if (routes == null) {
+                return fallback.answer(request);
             }
-            members.add(fields);
-        });
-        return members;
-    }
-
-    private static byte[] keyOf(Parameters parameters) throws BadRequestException {
-        byte[] key = parameters.require("key");
-        KvService.checkKey(key);
-        return key;
-    }
-
-    private static CompletableFuture<Answer> readOnly(Request request, Supplier<Answer> answer)
-            throws BadRequestException {
-        if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
-            throw wrongMethod(request, "GET, HEAD");
+            Route route = choose(routes, request);
+            CompletableFuture<Answer> answer = run(route, request);
+            return route.role() != Role.ADMIN
+                    ? answer
+                    : answer.whenComplete((given, never) -> audit(route, request, given));
+        } catch (BadRequestException e) {
+            return CompletableFuture.completedFuture(Failures.ofRead(e));
         }
-        return CompletableFuture.completedFuture(answer.get());
     }
 
-    private static BadRequestException wrongMethod(Request request, String allowed) {
-        return BadRequestException.wrongMethod(request.method(), request.path(), allowed);
+    private static CompletableFuture<Answer> run(Route route, Request request) {
+        try {
+            if (!route.isRead() && request.sender().crossOrigin()) {
+                throw new BadRequestException(403, "cross-origin writes from browsers are refused");
+            }
+            authorize(request, route.role());
+            return route.handler().answer(request).exceptionally(route.isRead() ? Failures::ofRead : Failures::ofWrite);
+        } catch (BadRequestException | RuntimeException e) {
+            Answer refusal = Failures.ofRead(e); // nothing was begun
+            return CompletableFuture.completedFuture(
+                    refusal.status() == 401 ? refusal.with("www-authenticate", "Bearer") : refusal);
+        }
+    }
+
+    static void authorize(Request request, Role needed) throws BadRequestException {
+        Caller caller = request.sender().caller();
+        if (!caller.role().includes(needed)) {
+            throw new BadRequestException(caller.role() == Role.NONE ? 401 : 403, caller.denial(needed));
+        }
+    }
+
+    private static Route choose(List<Route> routes, Request request) throws BadRequestException {
+        String method = request.method().equals("HEAD") ? "GET" : request.method();
+        for (Route route : routes) {
+            if (route.method().equals(method)) {
+                return route;
+            }
+        }
+        throw BadRequestException.wrongMethod(
+                request.method(),
+                request.path(),
+                routes.stream()
+                        .map(route -> route.isRead() ? "GET, HEAD" : route.method())
+                        .collect(Collectors.joining(", ")));
+    }
+
+    private CompletableFuture<Answer> unknown(Request request) throws BadRequestException {
+        throw new BadRequestException(
+                404,
+                "unknown path " + request.path() + "; valid paths: "
+                        + byPath.keySet().stream()
+                                .filter(path -> !path.matches("/ui.+[a-z]"))
+                                .collect(Collectors.joining(", ")));
+    }
+
+    /** Only known parameters are logged, as JSON: a client can neither leak a secret nor forge a line. */
+    private static void audit(Route route, Request request, Answer answer) {
+        if (route.isRead() && answer.status() == 200) {
+            return; // the pages of a backup whose start was logged
+        }
+        Map<String, String> shown = new TreeMap<>();
+        try {
+            Parameters parameters = request.method().equals("PUT") ? request.queryParameters() : request.parameters();
+            Stream.of("host", "addr", "zone", "group", "undo", "dryRun")
+                    .filter(name -> parameters.get(name) != null)
+                    .forEach(name -> shown.put(
+                            name,
+                            new String(
+                                    parameters.orEmpty(name),
+                                    0,
+                                    Math.min(255, parameters.orEmpty(name).length),
+                                    UTF_8)));
+        } catch (BadRequestException e) {
+            shown.put("malformed", "true");
+        }
+        AUDIT.info(
+                "{} from {}: {} {} {} returned {}",
+                request.sender().caller().name(),
+                request.sender().address(),
+                route.method(),
+                route.path(),
+                Json.write(shown),
+                answer.status());
     }
 }

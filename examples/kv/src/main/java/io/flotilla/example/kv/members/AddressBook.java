@@ -17,6 +17,8 @@ public final class AddressBook {
     /** By the settings, or by whoever asked for a change. */
     private SortedMap<String, String> told;
 
+    private final Map<String, String> leaving = new TreeMap<>();
+
     /** @param addresses what {@code host} was opened with, hostId to {@code host:port} */
     public AddressBook(NodeHost host, Map<String, String> addresses) {
         this.host = host;
@@ -25,14 +27,14 @@ public final class AddressBook {
 
     /** Every address that is known, by hostId. */
     public synchronized SortedMap<String, String> addresses() {
-        SortedMap<String, String> all = new TreeMap<>(told);
+        SortedMap<String, String> all = new TreeMap<>(leaving);
+        all.putAll(told);
         all.putAll(host.addresses());
         return all;
     }
 
     /** Who is at {@code address}; of several that were there one that is connected; null if nobody is known there. */
-    @Nullable
-    String hostAt(String address) {
+    public @Nullable String hostAt(String address) {
         Map<String, Transport.ConnectionInfo> connections = host.info().connections();
         String found = null;
         for (Map.Entry<String, String> entry : addresses().entrySet()) {
@@ -58,5 +60,10 @@ public final class AddressBook {
         next.put(hostId, address);
         host.setAddresses(next);
         told = next;
+    }
+
+    /** Keeps a host known after it has left, so that polling its removal ends with success. */
+    public synchronized void remember(String hostId) {
+        leaving.put(hostId, addresses().getOrDefault(hostId, ""));
     }
 }

@@ -355,7 +355,9 @@ public final class MemberChanges {
         }
         Map<Long, Membership> all = new TreeMap<>();
         for (GroupInfo group : host.info().groups()) {
-            if (!group.role().equals("removed") && group.membership().contains(group.replicaId())) {
+            if (group.groupId() < groups
+                    && !group.role().equals("removed")
+                    && group.membership().contains(group.replicaId())) {
                 all.put(group.groupId(), group.membership());
             }
         }

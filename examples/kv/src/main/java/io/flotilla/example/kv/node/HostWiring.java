@@ -2,27 +2,48 @@ package io.flotilla.example.kv.node;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.config.LeaderBalancing;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.example.kv.cluster.KvMetrics;
 import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.security.AccessControl;
+import io.flotilla.example.kv.security.PortSecurity;
+import io.flotilla.example.kv.server.ServerTls;
 import io.flotilla.logdb.LmdbLogDb;
-import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.spi.TransportFactory;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
+import io.netty.handler.ssl.ClientAuth;
+import java.io.IOException;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the engine, log store and transport configuration from a node's settings. */
 public final class HostWiring {
     private HostWiring() {}
 
-    /** Everything the node's host needs. */
+    /** The host of a stopped node. */
     public static NodeHostConfig host(KvConfig config) {
-        return host(config, NettyTransport.factory(transport(config)));
+        return builder(config, NettyTransport.factory(transport(config))).build();
     }
 
-    /** The same with a transport that {@link #transport} describes. */
-    public static NodeHostConfig host(KvConfig config, TransportFactory transport) {
+    /** The host of a running node. It balances leaders, and places replicas once the cluster has a configuration. */
+    public static NodeHostConfig host(
+            KvConfig config, TransportFactory transport, GroupMachines machines, KvMetrics metrics) {
+        return builder(config, transport)
+                .resolver(machines)
+                .joining(!config.isFounder())
+                .placement(true)
+                .leaderBalancing(LeaderBalancing.DEFAULT)
+                .metrics(metrics.engine())
+                .build();
+    }
+
+    private static NodeHostConfig.Builder builder(KvConfig config, TransportFactory transport) {
         return NodeHostConfig.builder(
                         config.deployment(),
                         config.hostId(),
@@ -30,28 +51,28 @@ public final class HostWiring {
                         LmdbLogDb.factory(),
                         transport)
                 .listenAddress(config.listen().toString())
-                .advertisedAddress(advertised(config.address().toString()))
+                .advertisedAddress(config.advertised())
                 .addresses(addresses(config))
                 .engine(EngineConfig.DEFAULT
                         .withWorkers(EngineConfig.forThisMachine().stepWorkers(), config.threads())
-                        .withApplyWithStep(true))
-                .build();
-    }
-
-    /** Empty for all interfaces, and for a link-local address, whose scope means something on this machine alone. */
-    private static String advertised(String address) {
-        return AdvertisedAddress.problem(address) == null ? address : "";
+                        .withApplyWithStep(true));
     }
 
     /** Where the node finds the others at first, by hostId. */
     public static Map<String, String> addresses(KvConfig config) {
         Map<String, String> addresses = new TreeMap<>();
-        config.members().forEach((id, at) -> addresses.put(id, at.toString()));
+        // Recorded addresses may have been reassigned, so each is used once, and this node's own only for itself.
+        Set<HostPort> taken = new HashSet<>(Set.of(config.address()));
+        config.members().forEach((id, at) -> {
+            if (id.equals(config.hostId()) || taken.add(at)) {
+                addresses.put(id, at.toString());
+            }
+        });
         return addresses;
     }
 
     /** A founder's replica of a group: every host is a founder, and replica ids follow the order of the host names. */
-    static GroupConfig group(KvConfig config, long groupId) {
+    public static GroupConfig group(KvConfig config, long groupId) {
         Map<Long, String> founders = new TreeMap<>();
         long mine = 0;
         for (String hostId : config.members().keySet()) {
@@ -69,5 +90,21 @@ public final class HostWiring {
             return NettyTransportConfig.mutualTls(tls.ca(), tls.certificate(), tls.key());
         }
         return config.insecure() ? NettyTransportConfig.plaintext() : NettyTransportConfig.loopback();
+    }
+
+    /** The protection of the HTTP port. Client certificates are optional there. */
+    public static PortSecurity httpSecurity(KvConfig config, AccessControl access) throws IOException {
+        return security(config.clients().https() ? config.tls() : null, ClientAuth.OPTIONAL, access);
+    }
+
+    /** The protection of the Thrift port. */
+    public static PortSecurity thriftSecurity(KvConfig config, AccessControl access) throws IOException {
+        return security(config.tls(), ClientAuth.REQUIRE, access);
+    }
+
+    private static PortSecurity security(KvConfig.@Nullable Tls files, ClientAuth clientAuth, AccessControl access)
+            throws IOException {
+        return new PortSecurity(
+                files == null ? null : new ServerTls(files.ca(), files.certificate(), files.key(), clientAuth), access);
     }
 }

@@ -7,6 +7,8 @@ import io.flotilla.example.kv.config.NodeRecord;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -26,7 +28,7 @@ public final class Joining implements AutoCloseable {
     private static final long PAUSE_MS = 500;
 
     private final KvConfig config;
-    private final HostPort asked;
+    private int attempts;
     private final long store;
     private final MemberClient member;
     private final ScheduledExecutorService rounds;
@@ -34,12 +36,11 @@ public final class Joining implements AutoCloseable {
     private volatile String words;
 
     /** @param store incarnation of this host's log store */
-    public Joining(KvConfig config, HostPort asked, long store) {
+    public Joining(KvConfig config, long store) throws IOException {
         this.config = config;
-        this.asked = asked;
         this.store = store;
-        this.member = new MemberClient(asked);
-        this.words = "waiting for " + asked + " to accept the join request";
+        this.member = new MemberClient(config);
+        this.words = "waiting for " + config.join() + " to accept the join request";
         this.rounds = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, "kv-join");
             thread.setDaemon(true);
@@ -53,8 +54,10 @@ public final class Joining implements AutoCloseable {
      * @param timeout how long to retry while the member is unreachable or still starting
      * @throws JoinException on timeout, or if this host's settings conflict with the cluster's
      */
-    public static KvConfig introduce(KvConfig config, HostPort asked, Duration timeout) throws JoinException {
-        Deployment found = awaitDeployment(asked, timeout);
+    public static KvConfig introduce(KvConfig config, Duration timeout) throws IOException {
+        Map.Entry<HostPort, Deployment> answer = awaitDeployment(config, timeout);
+        HostPort asked = answer.getKey();
+        Deployment found = answer.getValue();
         if (!config.deployment().equals(KvConfig.ANY_DEPLOYMENT)
                 && !config.deployment().equals(found.deployment())) {
             throw new JoinException("the deployment at " + asked + " is \"" + found.deployment()
@@ -82,12 +85,27 @@ public final class Joining implements AutoCloseable {
         return config.introduced(found.deployment(), hosts, found.groups());
     }
 
-    private static Deployment awaitDeployment(HostPort asked, Duration timeout) throws JoinException {
-        MemberClient member = new MemberClient(asked);
+    /** Asks the seeds in turn, and returns the first answer. */
+    private static Map.Entry<HostPort, Deployment> askAny(MemberClient member, List<HostPort> seeds)
+            throws JoinException {
+        HostPort seed = seeds.get(0);
+        try {
+            return Map.entry(seed, member.deployment(seed));
+        } catch (JoinException e) {
+            if (seeds.size() == 1 || !e.isRetryable()) {
+                throw e;
+            }
+            return askAny(member, seeds.subList(1, seeds.size()));
+        }
+    }
+
+    private static Map.Entry<HostPort, Deployment> awaitDeployment(KvConfig config, Duration timeout)
+            throws IOException {
+        MemberClient member = new MemberClient(config);
         long startNs = System.nanoTime();
         for (boolean first = true; ; first = false) {
             try {
-                return member.deployment();
+                return askAny(member, config.cluster().seeds());
             } catch (JoinException e) {
                 if (!e.isRetryable() || System.nanoTime() - startNs >= timeout.toNanos()) {
                     throw e;
@@ -104,16 +122,18 @@ public final class Joining implements AutoCloseable {
      * Checks {@code --join} on a host that joined at an earlier start. An unreachable member is only logged, so that a
      * whole cluster can restart with its original command lines.
      *
-     * @throws JoinException if this host is not a member of the cluster at {@code asked}
+     * @throws JoinException if this host is not a member of the cluster that answers
      */
-    public static void verify(KvConfig config, HostPort asked) throws JoinException {
-        Deployment found;
+    public static void verify(KvConfig config) throws IOException {
+        Map.Entry<HostPort, Deployment> answer;
         try {
-            found = new MemberClient(asked).deployment();
+            answer = askAny(new MemberClient(config), config.cluster().seeds());
         } catch (JoinException e) {
             LOG.warn("restarting in the cluster recorded in data.dir; cannot verify --join: {}", e.getMessage());
             return;
         }
+        HostPort asked = answer.getKey();
+        Deployment found = answer.getValue();
         if (!found.deployment().equals(config.deployment()) || found.host(config.hostId()) == null) {
             throw new JoinException("host " + config.hostId() + " is not a member of the cluster at " + asked
                     + ": it was removed, or data.dir " + config.dataDir()
@@ -147,8 +167,10 @@ public final class Joining implements AutoCloseable {
     }
 
     private void ask() {
+        List<HostPort> seeds = config.cluster().seeds();
+        HostPort asked = seeds.get(attempts++ % seeds.size());
         try {
-            HttpResponse<String> answer = member.join(config.hostId(), config.address(), store);
+            HttpResponse<String> answer = member.join(asked, config, store);
             if (answer.statusCode() == 200 || answer.statusCode() == 202) {
                 NodeRecord.write(config, null);
                 LOG.info("deployment {} accepted the join request", config.deployment());

@@ -2,8 +2,17 @@ package io.flotilla.example.kv.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.gson.Gson;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.example.kv.api.SeedInfo;
+import io.flotilla.example.kv.api.StrictJson;
+import io.flotilla.example.kv.config.ClientSettings;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.security.ClientTls;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -14,24 +23,58 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Map;
 
 /** Blocking client for a member's HTTP API, used to join. Every call has a timeout. */
 final class MemberClient {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private final HttpClient http =
-            HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
-    private final HostPort member;
+    private final HttpClient http;
+    private final ClientSettings settings;
 
-    /** @param member where it serves HTTP */
-    MemberClient(HostPort member) {
-        this.member = member;
+    /** Members are expected to use HTTPS if this node does. */
+    MemberClient(KvConfig config) throws IOException {
+        settings = config.clients();
+        KvConfig.Tls tls = config.tls();
+        HttpClient.Builder builder =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_TIMEOUT);
+        http = (settings.https() && tls != null
+                        ? builder.sslContext(ClientTls.context(tls.ca(), tls.certificate(), tls.key()))
+                        : builder)
+                .build();
+    }
+
+    /** Asks a seed whether it belongs to a cluster. */
+    SeedInfo seed(HostPort member) throws JoinException {
+        HttpResponse<String> answer = send(member, "GET", "/raft/seed");
+        if (answer.statusCode() == 404) {
+            Deployment older = deployment(member); // an earlier release, which is always a member
+            return new SeedInfo("", older.deployment(), older.groups(), "", true, Map.of(), Map.of(), Map.of());
+        }
+        try {
+            SeedInfo seed = new Gson()
+                    .fromJson(
+                            StrictJson.object(JsonParser.parseString(answer.body()), "the answer")
+                                    .get("result"),
+                            SeedInfo.class);
+            if (seed == null || seed.initial() == null) {
+                throw new JoinException("the seed " + member + " answers with status " + answer.statusCode());
+            }
+            return seed;
+        } catch (JsonParseException | FlotillaException e) {
+            throw new JoinException("the HTTP server at " + member + " is not a flotilla-kv node");
+        }
     }
 
     /** What there is to join. @throws JoinException if nobody answers, or something else than a member */
-    Deployment deployment() throws JoinException {
-        HttpResponse<String> answer = send("GET", "/raft/members");
+    Deployment deployment(HostPort member) throws JoinException {
+        HttpResponse<String> answer = send(member, "GET", "/raft/members");
+        if (answer.statusCode() == 401 || answer.statusCode() == 403) {
+            throw new JoinException(
+                    "the node at " + member
+                            + " refuses this node's credentials; set auth.token to an admin token, or use http.tls with a node certificate of that cluster");
+        }
         if (answer.statusCode() == 503) {
             throw new JoinException(
                     "the node at " + member + " cannot list the cluster's members: " + answer.body(), true);
@@ -49,30 +92,36 @@ final class MemberClient {
      *
      * @param store incarnation of its log store
      */
-    HttpResponse<String> join(String hostId, HostPort address, long store) throws JoinException {
+    HttpResponse<String> join(HostPort member, KvConfig config, long store) throws JoinException {
+        String zone = config.cluster().zone();
         return send(
+                member,
                 "POST",
-                "/raft/join?host=" + hostId + "&addr=" + URLEncoder.encode(address.toString(), UTF_8) + "&store="
-                        + Long.toHexString(store));
+                "/raft/join?host=" + config.hostId() + "&addr="
+                        + URLEncoder.encode(config.address().toString(), UTF_8) + "&store=" + Long.toHexString(store)
+                        + (zone.isEmpty() ? "" : "&zone=" + zone));
     }
 
     /** URIs have no names with underscores, as containers have them: those are looked up here. */
-    private URI uri(String target) throws UnknownHostException {
-        URI named = URI.create("http://" + member + target);
+    private URI uri(HostPort member, String target) throws UnknownHostException {
+        String scheme = settings.https() ? "https://" : "http://";
+        URI named = URI.create(scheme + member + target);
         if (named.getHost() != null) {
             return named;
         }
         InetAddress address = InetAddress.getByName(member.host());
-        return URI.create("http://" + new HostPort(address.getHostAddress(), member.port()) + target);
+        return URI.create(scheme + new HostPort(address.getHostAddress(), member.port()) + target);
     }
 
-    private HttpResponse<String> send(String method, String target) throws JoinException {
+    private HttpResponse<String> send(HostPort member, String method, String target) throws JoinException {
         try {
-            HttpRequest request = HttpRequest.newBuilder(uri(target))
+            HttpRequest.Builder request = HttpRequest.newBuilder(uri(member, target))
                     .method(method, HttpRequest.BodyPublishers.noBody())
-                    .timeout(TIMEOUT)
-                    .build();
-            return http.send(request, HttpResponse.BodyHandlers.ofString(UTF_8));
+                    .timeout(TIMEOUT);
+            if (settings.token() != null) {
+                request.header("Authorization", "Bearer " + settings.token());
+            }
+            return http.send(request.build(), HttpResponse.BodyHandlers.ofString(UTF_8));
         } catch (IOException | IllegalArgumentException e) {
             String why = e instanceof ConnectException ? "connection failed" : String.valueOf(e.getMessage());
             throw new JoinException(

@@ -1,11 +1,16 @@
 package io.flotilla.example.kv.node;
 
-import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostHealth;
+import io.flotilla.HostInfo;
 import io.flotilla.NodeHost;
-import io.flotilla.example.kv.store.KvQuery;
-import java.time.Duration;
+import io.flotilla.ReplicaRole;
+import io.flotilla.example.kv.cluster.KeyReads;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executors;
@@ -16,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether the node is ready. Each group must have served one linearizable read on this node, must have a known
- * leader, and must count this node as a voter.
+ * Decides whether the node is ready. Each group must have served one linearizable read through this node, and each
+ * local voter must know a leader. Without placement, this node must be a voter of every group.
  */
 public final class Readiness implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
+    private static final byte[] PROBE_KEY = {0};
     private static final long ROUND_MS = 50;
     private static final long ADVICE_MS = 1_000;
 
@@ -34,6 +39,11 @@ public final class Readiness implements AutoCloseable {
 
     private final NodeHost host;
     private final int groups;
+    private final KvConfig config;
+    private final KeyReads reads;
+    /** This start bootstraps a cluster whose flags ask for a configuration. */
+    private final boolean awaitsConfig;
+
     private final GroupReplicas replicas;
     /** Null for a host that nobody has to let in. */
     private final @Nullable Joining joining;
@@ -44,9 +54,15 @@ public final class Readiness implements AutoCloseable {
 
     private boolean advised;
 
-    public Readiness(NodeHost host, int groups, GroupReplicas replicas, @Nullable Joining joining) {
+    Readiness(KvConfig config, NodeHost host, KeyReads reads, GroupReplicas replicas, @Nullable Joining joining) {
+        this.config = config;
         this.host = host;
-        this.groups = groups;
+        this.reads = reads;
+        this.groups = config.groups();
+        this.awaitsConfig = config.isFounder()
+                && config.cluster().needsConfig()
+                && config.members().size() >= config.cluster().replicas()
+                && host.groups().recorded().isEmpty();
         this.replicas = replicas;
         this.joining = joining;
         for (long group = 0; group < groups; group++) {
@@ -71,36 +87,62 @@ public final class Readiness implements AutoCloseable {
         if (!health.live()) {
             return advice() + String.join("; ", health.problems());
         }
-        int removed = replicas.removedCount();
-        if (removed > 0) {
-            return removed + " of " + groups
-                    + " groups have removed this host: stop it, or add it again"
-                    + " (POST /raft/join on a member)";
+        PlacementConfig placement = host.placement().cached();
+        HostInfo info = host.info();
+        List<GroupInfo> local = info.groups().stream()
+                .filter(group ->
+                        group.groupId() != Placement.METADATA_GROUP && group.replicaRole() != ReplicaRole.REMOVED)
+                .toList();
+        long removed = info.groups().stream()
+                .filter(group -> group.replicaRole() == ReplicaRole.REMOVED)
+                .count();
+        if (placement == null ? removed > 0 : !placement.hosts().containsKey(config.hostId())) {
+            return (placement == null ? removed + " of " + groups + " groups have" : "the cluster has")
+                    + " removed this host: stop it, or add it again (POST /raft/join on a member)";
         }
-        if (!waiting.isEmpty()) {
-            return waiting.size() + " of " + groups + " groups are not ready, such as group "
-                    + waiting.iterator().next() + ". " + replicas.faults() + advice() + host.status();
+        if (placement == null && local.size() < groups && replicas.faults().isEmpty()) {
+            return advice() + "the cluster has not added this host as a member yet: it has replicas of " + local.size()
+                    + " of " + groups + " groups";
         }
-        for (long group = 0; group < groups; group++) {
-            try {
-                GroupInfo now = host.info(group);
-                if (now.role().equals("removed")) {
-                    return "this host was removed from group " + group;
-                }
-                if (!now.leader().isKnown()) {
-                    return "group " + group + " has no known leader. " + host.status();
-                }
-                if (!now.membership().voters().containsKey(now.replicaId())) {
-                    return "this host is not a voter of group " + group + " yet";
-                }
-            } catch (FlotillaException e) {
-                return "group " + group + ": " + e.getMessage();
+        Iterator<Long> unread = waiting.iterator();
+        if (unread.hasNext()) {
+            return waiting.size() + " of " + groups + " groups are not ready, such as group " + unread.next() + ". "
+                    + replicas.faults() + advice() + host.status();
+        }
+        if (placement == null && awaitsConfig) {
+            return "the first configuration is not stored yet; that needs all initial members";
+        }
+        if (local.isEmpty() && info.connections().values().stream().noneMatch(connection -> connection.connected())) {
+            return "this host has no replica and is not connected to any other";
+        }
+        return localReason(local, placement != null, health);
+    }
+
+    private String localReason(List<GroupInfo> local, boolean placed, HostHealth health) {
+        for (GroupInfo group : local) {
+            boolean votes = group.membership().voters().containsKey(group.replicaId());
+            if ((votes || !placed) && !group.leader().isKnown()) {
+                return "group " + group.groupId() + " has no known leader. " + host.status();
+            }
+            if (!votes && !placed) {
+                return "this host is not a voter of group " + group.groupId() + " yet";
             }
         }
         if (replicas.isDiskFull()) {
             return "the disk of the key-value store is full: writes wait until there is space";
         }
-        return health.ready() ? "" : String.join("; ", health.problems());
+        // A replica that is moving here, or the metadata group, does not keep this node from serving.
+        boolean excused = placed
+                && !hasFullDisk(health)
+                && local.stream()
+                        .allMatch(group -> host.reads().hasActiveVoter(group.groupId())
+                                || !group.membership().voters().containsKey(group.replicaId())
+                                || group.replicaRole() == ReplicaRole.WAITING);
+        return health.ready() || excused ? replicas.faults() : String.join("; ", health.problems());
+    }
+
+    private static boolean hasFullDisk(HostHealth health) {
+        return health.problems().stream().anyMatch(problem -> problem.contains("is full"));
     }
 
     /** What an operator has to do, if anything; ends with a space. */
@@ -150,7 +192,7 @@ public final class Readiness implements AutoCloseable {
     }
 
     private void probe(Long group) {
-        var unused = host.read(group, new KvQuery.Applied(), PROBE_TIMEOUT).whenComplete((applied, failure) -> {
+        var unused = reads.get(group, PROBE_KEY, true).whenComplete((applied, failure) -> {
             if (failure == null) {
                 waiting.remove(group);
             }

@@ -20,6 +20,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A port that is served to a limited number of clients, on event loops of its own or on those of somebody else. */
@@ -102,6 +103,23 @@ public final class Listener implements AutoCloseable {
             String protocol, InetSocketAddress address, ServerBootstrap server, int maxConnections, Greeter greeter)
             throws IOException {
         return new Listener(protocol, address, server, null, maxConnections, greeter);
+    }
+
+    /** Where a listener's connections run. */
+    @FunctionalInterface
+    public interface Loops {
+        Listener listen(String protocol, InetSocketAddress address, int maxConnections, Greeter greeter)
+                throws IOException;
+    }
+
+    /** Event loops of each listener's own. */
+    public static Loops own(int threads) {
+        return (protocol, address, max, greeter) -> start(protocol, address, threads, max, greeter);
+    }
+
+    /** Event loops that outlive the listeners. */
+    public static Loops shared(Supplier<ServerBootstrap> servers) {
+        return (protocol, address, max, greeter) -> start(protocol, address, servers.get(), max, greeter);
     }
 
     /** The port that is really listened on. */

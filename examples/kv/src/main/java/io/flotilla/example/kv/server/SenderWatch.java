@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
         "FutureReturnValueIgnored") // a write or close that fails ends the connection, which is all that can be done
 public final class SenderWatch extends ChannelInboundHandlerAdapter {
     /** Told to the handlers behind when a request takes too long to arrive. */
-    static final Object TOO_SLOW = new Object();
+    public static final Object TOO_SLOW = new Object();
 
     static final long BUSY = Long.MAX_VALUE;
 
@@ -57,17 +57,17 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
     }
 
     /** The request is complete: from here on the service's deadline holds. */
-    void serving() {
+    public void serving() {
         enter(State.SERVING, Integer.MAX_VALUE);
     }
 
     /** The answer was handed to the socket. */
-    void writing() {
+    public void writing() {
         enter(State.WRITING, patience.writeMs());
     }
 
     /** The answer is out: the next request may come. */
-    void idle() {
+    public void idle() {
         enter(State.IDLE, patience.idleMs());
     }
 
@@ -81,7 +81,7 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
         last = true;
     }
 
-    boolean endsWithNextAnswer() {
+    public boolean endsWithNextAnswer() {
         return last;
     }
 

@@ -26,9 +26,10 @@ public final class ServerTls implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
     private static final int HANDSHAKE_MS = 10_000;
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
-    private static final long LOOK_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final TlsCredentials credentials;
+    private final ClientAuth clientAuth;
     /** Made of the credentials that were in force last. */
     private volatile JdkSslContext context;
 
@@ -40,13 +41,19 @@ public final class ServerTls implements AutoCloseable {
     private final AtomicLong loggedNs = new AtomicLong(System.nanoTime() - PAUSE_NS);
 
     /**
-     * Reads PEM files; those that were replaced are read again after about a minute.
+     * Reads PEM files; those that were replaced are read again in the background when a client connects.
      *
      * @param ca the authority
      * @param key PKCS#8 without a password
      * @throws IOException if they cannot be used, in words
      */
     public ServerTls(Path ca, Path certificate, Path key) throws IOException {
+        this(ca, certificate, key, ClientAuth.REQUIRE);
+    }
+
+    /** As the other constructor. With {@link ClientAuth#OPTIONAL}, clients may come without a certificate. */
+    public ServerTls(Path ca, Path certificate, Path key, ClientAuth clientAuth) throws IOException {
+        this.clientAuth = clientAuth;
         try {
             credentials = TlsCredentials.read(new NettyTransportConfig.TlsFiles(ca, certificate, key));
         } catch (TransportException e) {
@@ -84,14 +91,14 @@ public final class ServerTls implements AutoCloseable {
         return made;
     }
 
-    private static JdkSslContext contextOf(SSLContext jdk) {
+    private JdkSslContext contextOf(SSLContext jdk) {
         return new JdkSslContext(
                 jdk,
                 false,
                 null,
                 IdentityCipherSuiteFilter.INSTANCE,
                 null,
-                ClientAuth.REQUIRE,
+                clientAuth,
                 new String[] {"TLSv1.3"},
                 false);
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The generation tells the present state of a group from one that a snapshot is about to replace it with.
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is defined below
-record DataKey(long groupId, int generation, byte[] key) {
+record DataKey(long groupId, int generation, byte[] key) implements Comparable<DataKey> {
     static final int GENERATION_OFFSET = 8;
     static final int KEY_OFFSET = 12;
 
@@ -60,5 +60,16 @@ record DataKey(long groupId, int generation, byte[] key) {
     @Override
     public int hashCode() {
         return (Long.hashCode(groupId) * 31 + generation) * 31 + Arrays.hashCode(key);
+    }
+
+    /** The order of the encoded keys. */
+    @Override
+    public int compareTo(DataKey other) {
+        if (groupId != other.groupId) {
+            return Long.compare(groupId, other.groupId);
+        }
+        return generation != other.generation
+                ? Integer.compare(generation, other.generation)
+                : Arrays.compareUnsigned(key, other.key);
     }
 }

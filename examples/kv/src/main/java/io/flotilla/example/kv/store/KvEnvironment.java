@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -21,6 +22,7 @@ import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.LmdbNativeException;
+import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
 /**
@@ -42,6 +44,8 @@ final class KvEnvironment implements AutoCloseable {
 
     /** Concurrent lookups and snapshots: far more than a node has threads. */
     static final int MAX_READERS = 1024;
+
+    static final List<String> DATABASES = List.of("data", "groups", "meta");
 
     private final Path directory;
     private final DiskRoom room;
@@ -85,6 +89,15 @@ final class KvEnvironment implements AutoCloseable {
 
     Txn<DirectBuffer> read() {
         return env.txnRead();
+    }
+
+    KvStore.Usage usage() {
+        try (Txn<DirectBuffer> txn = read()) {
+            Stat stat = data.stat(txn);
+            return new KvStore.Usage(
+                    (env.info().lastPageNumber + 1) * stat.pageSize,
+                    (stat.branchPages + stat.leafPages + stat.overflowPages) * stat.pageSize);
+        }
     }
 
     Txn<DirectBuffer> write() {

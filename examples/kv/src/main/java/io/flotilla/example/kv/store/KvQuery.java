@@ -1,5 +1,8 @@
 package io.flotilla.example.kv.store;
 
+import java.nio.ByteBuffer;
+import java.util.List;
+
 /** What a {@link KvStateMachine} can be asked. */
 public sealed interface KvQuery {
     /**
@@ -8,7 +11,54 @@ public sealed interface KvQuery {
      * @param key not to be changed
      */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
-    record Get(byte[] key) implements KvQuery {}
+    record Get(byte[] key) implements KvQuery {
+        /** As a query for another node, which answers with an encoded {@link KvPage} of one item. */
+        public byte[] encode() {
+            return ByteBuffer.allocate(1 + key.length).put((byte) 'G').put(key).array();
+        }
+    }
+
+    /**
+     * The first keys of a range in unsigned byte order; answered by an encoded {@link KvPage}.
+     *
+     * @param after exclusive; empty to start at the first key
+     * @param before exclusive
+     * @param limit the most items, at least 1
+     */
+    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    record Scan(byte[] prefix, byte[] after, byte[] before, int limit) implements KvQuery {
+        /** Returns a scan of clients' keys. They are UTF-8, so they sort before the internal ones, which start with 0xFF. */
+        public static Scan of(byte[] prefix, byte[] after, int limit) {
+            return new Scan(prefix, after, new byte[] {(byte) 0xFF}, limit);
+        }
+
+        /** As a query for any node. */
+        public byte[] encode() {
+            ByteBuffer out = ByteBuffer.allocate(11 + prefix.length + after.length + before.length)
+                    .put((byte) 'S');
+            List.of(prefix, after, before)
+                    .forEach(key -> out.putChar((char) key.length).put(key));
+            return out.putInt(limit).array();
+        }
+    }
+
+    /** The group's present state; answered by a {@link KvView} that the caller must close. */
+    record Freeze() implements KvQuery {}
+
+    /** Reads an encoded {@link Get} or {@link Scan}, and throws an unchecked exception for anything else. */
+    static KvQuery decode(byte[] bytes) {
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        return switch (in.get()) {
+            case 'G' -> new Get(KvPage.take(in, in.remaining()));
+            case 'S' ->
+                new Scan(
+                        KvPage.take(in, in.getChar()),
+                        KvPage.take(in, in.getChar()),
+                        KvPage.take(in, in.getChar()),
+                        in.getInt());
+            default -> throw new IllegalArgumentException("unknown query type " + bytes[0]);
+        };
+    }
 
     /** How far the group's commands are applied here; answered by a {@link Long}, the log index. */
     record Applied() implements KvQuery {}

@@ -1,11 +1,13 @@
 package io.flotilla.example.kv.store;
 
+import io.flotilla.StateHash;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.OnDiskStateMachine;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -19,6 +21,9 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
 
     /** Prepared and not saved yet: closed with the machine, for each keeps old pages from being reused. */
     private final Set<KvSnapshot> prepared = ConcurrentHashMap.newKeySet();
+
+    /** Keeps updates apart from lookups of several keys, which must see a batch whole or not at all. */
+    private final Object updating = new Object();
 
     private volatile boolean closed;
 
@@ -34,23 +39,42 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
 
     @Override
     public void update(CommandBatch batch) throws KvStoreException {
-        store.update(groupId, batch);
+        synchronized (updating) {
+            store.update(groupId, batch);
+        }
     }
 
     @Override
     public boolean updateMayBlock() {
-        return store.updateMayBlock();
+        return store.updateMayBlock() || store.lookupMayBlock(); // conditions and batches read the store
     }
 
     @Override
     public boolean lookupMayBlock(Object query) {
-        return query instanceof KvQuery.Get && store.lookupMayBlock();
+        boolean oneKey =
+                query instanceof KvQuery.Get || (query instanceof byte[] bytes && bytes.length > 0 && bytes[0] == 'G');
+        return oneKey ? store.lookupMayBlock() : !(query instanceof KvQuery.Applied);
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // as StateHash.QUERY specifies
     public Object lookup(Object query) throws KvStoreException {
         if (closed) {
             throw new IllegalStateException("the state machine of group " + groupId + " is closed");
+        }
+        if (query == StateHash.QUERY) {
+            KvView view = freeze();
+            return (StateHash) stop -> {
+                try (view) {
+                    return view.hash(stop);
+                }
+            };
+        }
+        if (query instanceof byte[] bytes) {
+            KvQuery decoded = KvQuery.decode(bytes);
+            return decoded instanceof KvQuery.Get get
+                    ? new KvPage(List.of(new KvPage.Item(new byte[0], store.get(groupId, get.key()))), false).encode()
+                    : lookup(decoded);
         }
         if (!(query instanceof KvQuery known)) {
             throw new IllegalArgumentException("the query must be a KvQuery, not " + query.getClass());
@@ -58,7 +82,18 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
         if (known instanceof KvQuery.Get get) {
             return store.get(groupId, get.key());
         }
-        return store.appliedIndex(groupId);
+        if (known instanceof KvQuery.Scan scan) {
+            synchronized (updating) {
+                return store.scan(groupId, scan).encode();
+            }
+        }
+        return known instanceof KvQuery.Freeze ? freeze() : store.appliedIndex(groupId);
+    }
+
+    private KvView freeze() throws KvStoreException {
+        synchronized (updating) {
+            return store.freeze(groupId);
+        }
     }
 
     @Override

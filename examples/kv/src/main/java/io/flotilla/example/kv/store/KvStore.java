@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.store;
 
-import io.flotilla.statemachine.Command;
+import io.flotilla.logdb.LmdbCompaction;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
@@ -13,11 +13,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.UnaryOperator;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -45,7 +48,7 @@ public final class KvStore implements AutoCloseable {
 
     /** LMDB takes keys from outside the heap, and such memory comes back only with a collection: lookups must not take more each time. */
     private static final ThreadLocal<MutableDirectBuffer> LOOKUP_KEY =
-            ThreadLocal.withInitial(() -> KvEnvironment.buffer(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES));
+            ThreadLocal.withInitial(() -> KvEnvironment.buffer(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES + 1));
 
     private final KvEnvironment environment;
     private final Map<Long, GroupRecord> groups = new ConcurrentHashMap<>();
@@ -117,23 +120,12 @@ public final class KvStore implements AutoCloseable {
     void update(long groupId, CommandBatch batch) throws KvStoreException {
         requireUsable();
         awaitRoom();
-        int generation = record(groupId).generation();
-        List<DataKey> keys = new ArrayList<>(batch.count());
-        List<KvValue> values = new ArrayList<>(batch.count());
-        while (batch.next()) {
-            Command entry = batch.command();
-            KvCommand command = KvCommand.decode(entry.buffer(), entry.offset(), entry.length());
-            byte[] value = command.value();
-            keys.add(new DataKey(groupId, generation, command.key()));
-            values.add(value == null ? KvValue.ABSENT : new KvValue(value, entry.index()));
-            batch.result(entry.length());
-        }
+        Map<DataKey, KvValue> writes =
+                new CommandRun(this, groupId, record(groupId).generation()).execute(batch);
         cutting.readLock().lock();
         try {
             PendingLayer active = layers.active();
-            for (int i = 0; i < keys.size(); i++) {
-                active.put(keys.get(i), values.get(i));
-            }
+            writes.forEach(active::put);
             active.applied(groupId, batch.lastIndex());
         } finally {
             cutting.readLock().unlock();
@@ -198,11 +190,81 @@ public final class KvStore implements AutoCloseable {
         closing.readLock().lock();
         try {
             requireOpen();
-            MutableDirectBuffer room = LOOKUP_KEY.get();
-            UnsafeBuffer encoded = new UnsafeBuffer(room, 0, key.encode(room));
+
             try (Txn<DirectBuffer> txn = environment.read()) {
-                return environment.get(txn, encoded);
+                return environment.get(txn, encoded(key));
             }
+        } finally {
+            closing.readLock().unlock();
+        }
+    }
+
+    /** Encodes a key into this thread's buffer, which is valid until the next call. */
+    static DirectBuffer encoded(DataKey key) {
+        MutableDirectBuffer buffer = LOOKUP_KEY.get();
+        return new UnsafeBuffer(buffer, 0, key.encode(buffer));
+    }
+
+    /** Returns a lasting view of a group. No update of the group may run during the call. */
+    public KvView freeze(long groupId) throws KvStoreException {
+        return view(groupId, TreeMap::new);
+    }
+
+    /** Reads a page of a group. No update of the group may run during the call. */
+    KvPage scan(long groupId, KvQuery.Scan scan) throws KvStoreException {
+        try (KvView view = view(groupId, UnaryOperator.identity())) {
+            return view.scan(scan);
+        }
+    }
+
+    private KvView view(long groupId, UnaryOperator<NavigableMap<DataKey, KvValue>> capture) throws KvStoreException {
+        while (true) {
+            int generation = record(groupId).generation();
+            // The layers are read first: whatever has left them by then is in the transaction.
+            List<NavigableMap<DataKey, KvValue>> pending = new ArrayList<>();
+            Layers now = layers;
+            pending.add(capture.apply(now.active().writesOf(groupId, generation)));
+            if (now.writing() != null) {
+                pending.add(now.writing().writesOf(groupId, generation));
+            }
+            KvView view = new KvView(
+                    this,
+                    whileOpen(KvEnvironment::read),
+                    groupId,
+                    new GroupRecord(generation, appliedIndex(groupId)),
+                    pending);
+            if (record(groupId).generation() == generation) {
+                return view;
+            }
+            view.close();
+        }
+    }
+
+    /** The size of the store's file, and the part of it that is in use, in bytes. */
+    public record Usage(long fileBytes, long liveBytes) {}
+
+    /** Measures the file. Writes of the last seconds are not in it yet. */
+    public Usage usage() throws KvStoreException {
+        return whileOpen(KvEnvironment::usage);
+    }
+
+    /** Shrinks the file of a store that is closed. The caller must hold the lock of the node's data directory. */
+    public static void compact(Path directory) throws IOException {
+        LmdbCompaction.rewrite(directory, KvEnvironment.DATABASES);
+    }
+
+    interface EnvironmentCall<T> {
+        T on(KvEnvironment environment) throws KvStoreException;
+    }
+
+    /** Runs a call while the environment cannot be closed. */
+    <T> T whileOpen(EnvironmentCall<T> call) throws KvStoreException {
+        closing.readLock().lock();
+        try {
+            requireOpen();
+            return call.on(environment);
+        } catch (LmdbException e) {
+            throw new KvStoreException("the key-value store cannot be read: " + e.getMessage(), e);
         } finally {
             closing.readLock().unlock();
         }
@@ -317,10 +379,15 @@ public final class KvStore implements AutoCloseable {
 
     /** Gives back what {@code snapshot} holds. Idempotent. */
     void release(KvSnapshot snapshot) {
+        release(snapshot::close);
+    }
+
+    /** Ends a read transaction, unless the environment is already closed. */
+    void release(Runnable close) {
         closing.readLock().lock();
         try {
             if (!closed) {
-                snapshot.close();
+                close.run();
             }
         } finally {
             closing.readLock().unlock();

@@ -1,7 +1,9 @@
 package io.flotilla.example.kv.store;
 
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +16,7 @@ final class PendingLayer {
     private static final int ENTRY_OVERHEAD_BYTES = 128;
 
     /** The last write to each key; {@link KvValue#ABSENT} for a deletion. */
-    private final Map<DataKey, KvValue> writes = new ConcurrentHashMap<>();
+    private final NavigableMap<DataKey, KvValue> writes = new ConcurrentSkipListMap<>();
 
     private final Map<Long, Long> appliedByGroup = new ConcurrentHashMap<>();
     private final AtomicLong sizeBytes = new AtomicLong();
@@ -50,5 +52,14 @@ final class PendingLayer {
 
     boolean isEmpty() {
         return appliedByGroup.isEmpty();
+    }
+
+    /** A live, ordered view of the writes to one generation of a group. */
+    NavigableMap<DataKey, KvValue> writesOf(long groupId, int generation) {
+        return writes.subMap(
+                new DataKey(groupId, generation, new byte[0]),
+                true,
+                new DataKey(groupId, generation + 1, new byte[0]),
+                false);
     }
 }

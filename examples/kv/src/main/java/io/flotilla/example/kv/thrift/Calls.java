@@ -1,11 +1,24 @@
 package io.flotilla.example.kv.thrift;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
 import io.flotilla.FlotillaException;
+import io.flotilla.example.kv.api.Caller;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.OpResult;
+import io.flotilla.example.kv.api.RequestLimits;
+import io.flotilla.example.kv.api.Role;
+import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.security.AccessControl;
+import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
+import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvValue;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.thrift.TApplicationException;
 import org.apache.thrift.TBase;
@@ -17,32 +30,58 @@ import org.apache.thrift.protocol.TMessageType;
 import org.apache.thrift.protocol.TProtocol;
 import org.apache.thrift.transport.TMemoryInputTransport;
 import org.apache.thrift.transport.TTransportException;
+import org.jspecify.annotations.Nullable;
 
 /** What each call does. Thread safe. */
 final class Calls {
+    static final String PIPELINE = "pipeline";
+
     private static final int MAX_NAME = 64;
+
+    private static final long NO_LIMIT = -1;
+    /** Above the largest batch, so that one that is only a little too large is refused as such. */
+    private static final long MAX_ELEMENTS = 10L * RequestLimits.MAX_OPS;
 
     private final KvService service;
     private final TConfiguration configuration;
 
+    private final AccessControl access;
+    private final AtomicLong pipelineBudget =
+            new AtomicLong(Runtime.getRuntime().maxMemory() / 4);
+
     Calls(KvService service, ThriftLimits limits) {
+        this(service, limits, AccessControl.OPEN);
+    }
+
+    Calls(KvService service, ThriftLimits limits, AccessControl access) {
+        this.access = access;
         this.service = service;
         this.configuration = new TConfiguration(limits.frameBytes(), limits.frameBytes(), limits.depth());
     }
 
+    /** The memory that the pipelined calls of all connections may take, in bytes. */
+    AtomicLong pipelineBudget() {
+        return pipelineBudget;
+    }
+
+    AccessControl access() {
+        return access;
+    }
+
     /** Answers the message of a frame; never throws, and the future never fails. */
-    CompletableFuture<Reply> answer(byte[] frame) {
+    CompletableFuture<Reply> answer(byte[] frame, Caller caller) {
         TProtocol in;
         TMessage call;
         try {
-            in = new TBinaryProtocol(new TMemoryInputTransport(configuration, frame), true, true);
+            in = new TBinaryProtocol(
+                    new TMemoryInputTransport(configuration, frame), NO_LIMIT, MAX_ELEMENTS, true, true);
             call = in.readMessageBegin();
         } catch (TException e) {
             String message = "the message is not in Thrift's strict binary protocol: " + reason(e);
             return CompletableFuture.completedFuture(Reply.last(TApplicationException.PROTOCOL_ERROR, message));
         }
         try {
-            return serve(call, in);
+            return serve(call, in, caller);
         } catch (TApplicationException e) {
             return CompletableFuture.completedFuture(Reply.refusal(call, e.getType(), String.valueOf(e.getMessage())));
         } catch (TException e) {
@@ -52,27 +91,37 @@ final class Calls {
         }
     }
 
-    private CompletableFuture<Reply> serve(TMessage call, TProtocol in) throws TException {
+    private CompletableFuture<Reply> serve(TMessage call, TProtocol in, Caller caller) throws TException {
         if (call.type != TMessageType.CALL) {
             throw new TApplicationException(
                     TApplicationException.INVALID_MESSAGE_TYPE,
                     "message type " + call.type + " is not supported; expected CALL");
         }
         return switch (call.name) {
-            case "get" -> get(call, read(new KeyValue.get_args(), in));
-            case "put" -> put(call, read(new KeyValue.put_args(), in));
-            case "remove" -> remove(call, read(new KeyValue.remove_args(), in));
+            case "get" -> get(call, read(new KeyValue.get_args(), in), caller);
+            case "put" -> put(call, read(new KeyValue.put_args(), in), caller);
+            case "remove" -> remove(call, read(new KeyValue.remove_args(), in), caller);
+            case "putIf" -> putIf(call, read(new KeyValue.putIf_args(), in), caller);
+            case "removeIf" -> removeIf(call, read(new KeyValue.removeIf_args(), in), caller);
+            case "batch" -> batch(call, read(new KeyValue.batch_args(), in), caller);
+            case "scan" -> scan(call, read(new KeyValue.scan_args(), in), caller);
+            case "leaders" -> leaders(call, caller);
+            case PIPELINE -> CompletableFuture.completedFuture(Reply.result(call, new KeyValue.pipeline_result(), 0));
             default -> {
                 String name = call.name.length() > MAX_NAME ? call.name.substring(0, MAX_NAME) + "…" : call.name;
                 throw new TApplicationException(
                         TApplicationException.UNKNOWN_METHOD,
-                        "there is no method \"" + name + "\"; valid methods: get, put, remove");
+                        "there is no method \"" + name
+                                + "\"; valid methods: get, put, remove, putIf, removeIf, batch, scan, leaders, pipeline");
             }
         };
     }
 
-    private CompletableFuture<Reply> get(TMessage call, KeyValue.get_args arguments) {
-        return begun(() -> service.get(key(arguments.isSetKey(), arguments.getKey()), arguments.isLinearizable()))
+    private CompletableFuture<Reply> get(TMessage call, KeyValue.get_args arguments, Caller caller) {
+        return begun(
+                        caller,
+                        Role.READ,
+                        () -> service.get(key(arguments.isSetKey(), arguments.getKey()), arguments.isLinearizable()))
                 .handle((found, thrown) -> {
                     KeyValue.get_result result = new KeyValue.get_result();
                     if (thrown != null) {
@@ -83,8 +132,8 @@ final class Calls {
                 });
     }
 
-    private CompletableFuture<Reply> put(TMessage call, KeyValue.put_args arguments) {
-        return begun(() -> {
+    private CompletableFuture<Reply> put(TMessage call, KeyValue.put_args arguments, Caller caller) {
+        return begun(caller, Role.WRITE, () -> {
                     byte[] key = key(arguments.isSetKey(), arguments.getKey());
                     return service.put(key, value(arguments.isSetValue(), arguments.getValue()));
                 })
@@ -96,8 +145,8 @@ final class Calls {
                 });
     }
 
-    private CompletableFuture<Reply> remove(TMessage call, KeyValue.remove_args arguments) {
-        return begun(() -> service.delete(key(arguments.isSetKey(), arguments.getKey())))
+    private CompletableFuture<Reply> remove(TMessage call, KeyValue.remove_args arguments, Caller caller) {
+        return begun(caller, Role.WRITE, () -> service.delete(key(arguments.isSetKey(), arguments.getKey())))
                 .handle((revision, thrown) -> {
                     KeyValue.remove_result result = new KeyValue.remove_result();
                     if (thrown != null) {
@@ -110,9 +159,137 @@ final class Calls {
                 });
     }
 
-    /** What throws before it begins fails like what fails later. */
-    private static <T> CompletableFuture<T> begun(Supplier<CompletableFuture<T>> call) {
+    private CompletableFuture<Reply> putIf(TMessage call, KeyValue.putIf_args arguments, Caller caller) {
+        KeyValue.putIf_result result = new KeyValue.putIf_result();
+        return begun(
+                        caller,
+                        Role.WRITE,
+                        () -> service.compareAndSet(
+                                key(arguments.isSetKey(), arguments.getKey()),
+                                value(arguments.isSetValue(), arguments.getValue()),
+                                revision(arguments.isSetIfRevision(), arguments.getIfRevision())))
+                .handle((swap, thrown) -> {
+                    KeyValueException failure = failure(swap, thrown, arguments.getIfRevision());
+                    return Reply.result(
+                            call, failure == null ? result.setSuccess(swap.revision()) : result.setFailure(failure), 0);
+                });
+    }
+
+    private CompletableFuture<Reply> removeIf(TMessage call, KeyValue.removeIf_args arguments, Caller caller) {
+        KeyValue.removeIf_result result = new KeyValue.removeIf_result();
+        return begun(
+                        caller,
+                        Role.WRITE,
+                        () -> service.compareAndSet(
+                                key(arguments.isSetKey(), arguments.getKey()),
+                                null,
+                                revision(arguments.isSetIfRevision(), arguments.getIfRevision())))
+                .handle((swap, thrown) -> {
+                    KeyValueException failure = failure(swap, thrown, arguments.getIfRevision());
+                    return Reply.result(
+                            call, failure == null ? result.setSuccess(swap.revision()) : result.setFailure(failure), 0);
+                });
+    }
+
+    private static @Nullable KeyValueException failure(Swap swap, @Nullable Throwable thrown, long ifRevision) {
+        if (thrown != null) {
+            return exception(Failure.ofWrite(thrown));
+        }
+        return swap.applied()
+                ? null
+                : new KeyValueException(Outcome.NOT_APPLIED, swap.mismatch(ifRevision)).setRevision(swap.revision());
+    }
+
+    private static long revision(boolean given, long ifRevision) {
+        if (!given) {
+            throw new FlotillaException.InvalidRequest("ifRevision is missing");
+        }
+        return RequestLimits.revision(ifRevision);
+    }
+
+    private CompletableFuture<Reply> batch(TMessage call, KeyValue.batch_args arguments, Caller caller) {
+        List<Op> ops = requireNonNullElse(arguments.getOps(), List.of());
+        KeyValue.batch_result result = new KeyValue.batch_result();
+        return begun(
+                        caller,
+                        ops.stream().allMatch(op -> op.getKind() == OpKind.GET) ? Role.READ : Role.WRITE,
+                        () -> service.batch(
+                                RequestLimits.batch(ops.stream().map(Calls::op).toList())))
+                .handle((results, thrown) -> Reply.result(
+                        call,
+                        thrown != null
+                                ? result.setFailure(exception(Failure.ofWrite(thrown)))
+                                : result.setSuccess(
+                                        results.stream().map(Calls::reply).toList()),
+                        0));
+    }
+
+    private static KvBatch.Op op(Op op) {
+        byte[] key = key(op.isSetKey(), op.getKey());
+        if (!op.isSetKind() || (op.getKind() != OpKind.PUT && op.isSetValue())) {
+            throw new FlotillaException.InvalidRequest("an operation needs a known kind, and only a put has a value");
+        }
+        return switch (op.getKind()) {
+            case PUT -> new KvBatch.Op(KvBatch.Kind.PUT, key, value(op.isSetValue(), op.getValue()));
+            case REMOVE -> new KvBatch.Op(KvBatch.Kind.DELETE, key);
+            case GET -> new KvBatch.Op(KvBatch.Kind.GET, key);
+        };
+    }
+
+    private static OpReply reply(OpResult result) {
+        OpReply reply = new OpReply(result.value().revision());
+        byte[] value = result.value().value();
+        Failure failure = result.failure();
+        return failure != null ? reply.setFailure(exception(failure)) : value != null ? reply.setValue(value) : reply;
+    }
+
+    private CompletableFuture<Reply> scan(TMessage call, KeyValue.scan_args arguments, Caller caller) {
+        KeyValue.scan_result result = new KeyValue.scan_result();
+        byte[] none = {};
+        return begun(
+                        caller,
+                        Role.READ,
+                        () -> service.scan(
+                                RequestLimits.scan(
+                                        requireNonNullElse(arguments.getPrefix(), none),
+                                        requireNonNullElse(arguments.getAfter(), none),
+                                        arguments.getLimit() == 0 ? RequestLimits.DEFAULT_PAGE : arguments.getLimit()),
+                                arguments.isLinearizable()))
+                .handle((page, thrown) -> Reply.result(
+                        call,
+                        thrown != null
+                                ? result.setFailure(exception(Failure.ofRead(thrown)))
+                                : result.setSuccess(page(page)),
+                        0));
+    }
+
+    private static Page page(KvPage found) {
+        Page page = new Page(found.items().stream()
+                .map(item -> new Item()
+                        .setKey(item.key())
+                        .setValue(requireNonNull(item.value().value()))
+                        .setRevision(item.value().revision()))
+                .toList());
+        return found.more() ? page.setNextAfter(found.lastKey()) : page;
+    }
+
+    private CompletableFuture<Reply> leaders(TMessage call, Caller caller) {
+        KeyValue.leaders_result result = new KeyValue.leaders_result();
+        return begun(caller, Role.READ, () -> service.admin().routes())
+                .handle((routes, thrown) -> Reply.result(
+                        call,
+                        thrown != null
+                                ? result.setFailure(exception(Failure.ofRead(thrown)))
+                                : result.setSuccess(new Leaders(routes.leaders(), routes.nodes())),
+                        0));
+    }
+
+    /** Checks the caller's role. What throws before it begins fails like what fails later. */
+    private static <T> CompletableFuture<T> begun(Caller caller, Role needed, Supplier<CompletableFuture<T>> call) {
         try {
+            if (!caller.role().includes(needed)) {
+                throw new FlotillaException.InvalidRequest(caller.denial(needed));
+            }
             return call.get();
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
@@ -149,7 +326,8 @@ final class Calls {
     }
 
     private static KeyValueException exception(Failure failure) {
-        return new KeyValueException(Outcome.valueOf(failure.outcome().name()), failure.message());
+        return new KeyValueException(Outcome.valueOf(failure.outcome().name()), failure.message())
+                .setRetryable(failure.isRetryable());
     }
 
     private static <T extends TBase<?, ?>> T read(T arguments, TProtocol in) throws TException {

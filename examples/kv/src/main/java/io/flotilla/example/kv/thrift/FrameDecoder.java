@@ -113,4 +113,10 @@ final class FrameDecoder extends ByteToMessageDecoder {
         memory.give(heldBytes);
         heldBytes = 0;
     }
+
+    /** True if the name of the frame's method starts as put and remove do. Their replies are small. */
+    static boolean isPlainWrite(byte[] frame) {
+        int name = NAME_OFFSET - LENGTH_BYTES;
+        return frame.length > name + 1 && ((frame[name] == 'p' && frame[name + 1] == 'u') || frame[name] == 'r');
+    }
 }

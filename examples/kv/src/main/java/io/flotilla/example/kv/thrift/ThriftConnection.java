@@ -15,10 +15,12 @@ final class ThriftConnection extends Conversation {
     private static final int UNFRAMED = 0x8001;
 
     private final Calls calls;
+    private final SenderWatch watch;
     private final ThriftLimits limits;
 
     ThriftConnection(Calls calls, ThriftLimits limits, SenderWatch watch) {
         super(watch);
+        this.watch = watch;
         this.calls = calls;
         this.limits = limits;
     }
@@ -38,9 +40,11 @@ final class ThriftConnection extends Conversation {
             skip(ctx); // the service has no oneway methods
             return;
         }
-        serve(ctx, calls.answer((byte[]) message), reply -> {
+        serve(ctx, calls.answer((byte[]) message, calls.access().identify(null, ctx.channel())), reply -> {
             if (reply.last() || endsWithNextAnswer()) {
                 answerLast(ctx, reply.frame());
+            } else if (reply.body() instanceof KeyValue.pipeline_result) {
+                ctx.pipeline().replace(this, null, new PipelinedConnection(calls, watch, reply));
             } else {
                 answer(ctx, reply.frame());
             }

@@ -1,6 +1,8 @@
 package io.flotilla.example.kv.thrift;
 
 import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.security.AccessControl;
+import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.Conversation;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.SenderWatch;
@@ -13,21 +15,25 @@ import java.net.InetSocketAddress;
 import org.apache.thrift.TApplicationException;
 import org.jspecify.annotations.Nullable;
 
-/** The Thrift server of a node, on event loops of its own. */
+/** The Thrift server of a node. */
 public final class ThriftServer implements AutoCloseable {
     private final Calls calls;
     private final ThriftLimits limits;
-    private final @Nullable ServerTls tls;
+    private final PortSecurity security;
     private final DirectMemory.Share memory = DirectMemory.ofJvm().share();
     private final Listener listener;
 
     private ThriftServer(
-            InetSocketAddress address, int threads, ThriftLimits limits, @Nullable ServerTls tls, KvService service)
+            InetSocketAddress address,
+            Listener.Loops loops,
+            ThriftLimits limits,
+            PortSecurity security,
+            KvService service)
             throws IOException {
-        this.calls = new Calls(service, limits);
+        this.calls = new Calls(service, limits, security.access());
         this.limits = limits;
-        this.tls = tls;
-        this.listener = Listener.start("Thrift", address, threads, limits.connections(), this::greet);
+        this.security = security;
+        this.listener = loops.listen("Thrift", address, limits.connections(), this::greet);
     }
 
     /**
@@ -41,12 +47,21 @@ public final class ThriftServer implements AutoCloseable {
     public static ThriftServer start(
             InetSocketAddress address, int threads, ThriftLimits limits, @Nullable ServerTls tls, KvService service)
             throws IOException {
+        return start(address, Listener.own(threads), limits, new PortSecurity(tls, AccessControl.OPEN), service);
+    }
+
+    /** As the other method, on any event loops and with access control. */
+    public static ThriftServer start(
+            InetSocketAddress address,
+            Listener.Loops loops,
+            ThriftLimits limits,
+            PortSecurity security,
+            KvService service)
+            throws IOException {
         try {
-            return new ThriftServer(address, threads, limits, tls, service);
+            return new ThriftServer(address, loops, limits, security, service);
         } catch (IOException e) {
-            if (tls != null) {
-                tls.close();
-            }
+            security.close();
             throw e;
         }
     }
@@ -60,15 +75,11 @@ public final class ThriftServer implements AutoCloseable {
     @Override
     public void close() {
         listener.close();
-        if (tls != null) {
-            tls.close();
-        }
+        security.close();
     }
 
     private void greet(ChannelPipeline pipeline, boolean oneTooMany) {
-        if (tls != null) {
-            pipeline.addLast(tls.handler(pipeline.channel()));
-        }
+        security.install(pipeline);
         SenderWatch watch = new SenderWatch(limits.patience());
         pipeline.addLast(watch);
         if (oneTooMany) {

@@ -15,6 +15,8 @@ public class KeyValueException extends org.apache.thrift.TException implements o
 
   private static final org.apache.thrift.protocol.TField OUTCOME_FIELD_DESC = new org.apache.thrift.protocol.TField("outcome", org.apache.thrift.protocol.TType.I32, (short)1);
   private static final org.apache.thrift.protocol.TField MESSAGE_FIELD_DESC = new org.apache.thrift.protocol.TField("message", org.apache.thrift.protocol.TType.STRING, (short)2);
+  private static final org.apache.thrift.protocol.TField REVISION_FIELD_DESC = new org.apache.thrift.protocol.TField("revision", org.apache.thrift.protocol.TType.I64, (short)3);
+  private static final org.apache.thrift.protocol.TField RETRYABLE_FIELD_DESC = new org.apache.thrift.protocol.TField("retryable", org.apache.thrift.protocol.TType.BOOL, (short)4);
 
   private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new KeyValueExceptionStandardSchemeFactory();
   private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new KeyValueExceptionTupleSchemeFactory();
@@ -25,6 +27,14 @@ public class KeyValueException extends org.apache.thrift.TException implements o
    */
   public @org.apache.thrift.annotation.Nullable Outcome outcome; // required
   public @org.apache.thrift.annotation.Nullable java.lang.String message; // required
+  /**
+   * Set if a condition did not hold: the key's current revision, 0 if it is absent.
+   */
+  public long revision; // optional
+  /**
+   * Whether the call had no effect, and may succeed later or on another node.
+   */
+  public boolean retryable; // optional
 
   /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
   public enum _Fields implements org.apache.thrift.TFieldIdEnum {
@@ -33,7 +43,15 @@ public class KeyValueException extends org.apache.thrift.TException implements o
      * @see Outcome
      */
     OUTCOME((short)1, "outcome"),
-    MESSAGE((short)2, "message");
+    MESSAGE((short)2, "message"),
+    /**
+     * Set if a condition did not hold: the key's current revision, 0 if it is absent.
+     */
+    REVISION((short)3, "revision"),
+    /**
+     * Whether the call had no effect, and may succeed later or on another node.
+     */
+    RETRYABLE((short)4, "retryable");
 
     private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
 
@@ -53,6 +71,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
           return OUTCOME;
         case 2: // MESSAGE
           return MESSAGE;
+        case 3: // REVISION
+          return REVISION;
+        case 4: // RETRYABLE
+          return RETRYABLE;
         default:
           return null;
       }
@@ -96,6 +118,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
   }
 
   // isset id assignments
+  private static final int __REVISION_ISSET_ID = 0;
+  private static final int __RETRYABLE_ISSET_ID = 1;
+  private byte __isset_bitfield = 0;
+  private static final _Fields optionals[] = {_Fields.REVISION,_Fields.RETRYABLE};
   public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
   static {
     java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
@@ -103,6 +129,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
         new org.apache.thrift.meta_data.EnumMetaData(org.apache.thrift.protocol.TType.ENUM, Outcome.class)));
     tmpMap.put(_Fields.MESSAGE, new org.apache.thrift.meta_data.FieldMetaData("message", org.apache.thrift.TFieldRequirementType.DEFAULT, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING)));
+    tmpMap.put(_Fields.REVISION, new org.apache.thrift.meta_data.FieldMetaData("revision", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
+        new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
+    tmpMap.put(_Fields.RETRYABLE, new org.apache.thrift.meta_data.FieldMetaData("retryable", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
+        new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.BOOL)));
     metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
     org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(KeyValueException.class, metaDataMap);
   }
@@ -123,12 +153,15 @@ public class KeyValueException extends org.apache.thrift.TException implements o
    * Performs a deep copy on <i>other</i>.
    */
   public KeyValueException(KeyValueException other) {
+    __isset_bitfield = other.__isset_bitfield;
     if (other.isSetOutcome()) {
       this.outcome = other.outcome;
     }
     if (other.isSetMessage()) {
       this.message = other.message;
     }
+    this.revision = other.revision;
+    this.retryable = other.retryable;
   }
 
   @Override
@@ -140,6 +173,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
   public void clear() {
     this.outcome = null;
     this.message = null;
+    setRevisionIsSet(false);
+    this.revision = 0;
+    setRetryableIsSet(false);
+    this.retryable = false;
   }
 
   /**
@@ -200,6 +237,64 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     }
   }
 
+  /**
+   * Set if a condition did not hold: the key's current revision, 0 if it is absent.
+   */
+  public long getRevision() {
+    return this.revision;
+  }
+
+  /**
+   * Set if a condition did not hold: the key's current revision, 0 if it is absent.
+   */
+  public KeyValueException setRevision(long revision) {
+    this.revision = revision;
+    setRevisionIsSet(true);
+    return this;
+  }
+
+  public void unsetRevision() {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __REVISION_ISSET_ID);
+  }
+
+  /** Returns true if field revision is set (has been assigned a value) and false otherwise */
+  public boolean isSetRevision() {
+    return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __REVISION_ISSET_ID);
+  }
+
+  public void setRevisionIsSet(boolean value) {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __REVISION_ISSET_ID, value);
+  }
+
+  /**
+   * Whether the call had no effect, and may succeed later or on another node.
+   */
+  public boolean isRetryable() {
+    return this.retryable;
+  }
+
+  /**
+   * Whether the call had no effect, and may succeed later or on another node.
+   */
+  public KeyValueException setRetryable(boolean retryable) {
+    this.retryable = retryable;
+    setRetryableIsSet(true);
+    return this;
+  }
+
+  public void unsetRetryable() {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __RETRYABLE_ISSET_ID);
+  }
+
+  /** Returns true if field retryable is set (has been assigned a value) and false otherwise */
+  public boolean isSetRetryable() {
+    return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __RETRYABLE_ISSET_ID);
+  }
+
+  public void setRetryableIsSet(boolean value) {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __RETRYABLE_ISSET_ID, value);
+  }
+
   @Override
   public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
     switch (field) {
@@ -219,6 +314,22 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       }
       break;
 
+    case REVISION:
+      if (value == null) {
+        unsetRevision();
+      } else {
+        setRevision((java.lang.Long)value);
+      }
+      break;
+
+    case RETRYABLE:
+      if (value == null) {
+        unsetRetryable();
+      } else {
+        setRetryable((java.lang.Boolean)value);
+      }
+      break;
+
     }
   }
 
@@ -231,6 +342,12 @@ public class KeyValueException extends org.apache.thrift.TException implements o
 
     case MESSAGE:
       return getMessage();
+
+    case REVISION:
+      return getRevision();
+
+    case RETRYABLE:
+      return isRetryable();
 
     }
     throw new java.lang.IllegalStateException();
@@ -248,6 +365,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       return isSetOutcome();
     case MESSAGE:
       return isSetMessage();
+    case REVISION:
+      return isSetRevision();
+    case RETRYABLE:
+      return isSetRetryable();
     }
     throw new java.lang.IllegalStateException();
   }
@@ -283,6 +404,24 @@ public class KeyValueException extends org.apache.thrift.TException implements o
         return false;
     }
 
+    boolean this_present_revision = true && this.isSetRevision();
+    boolean that_present_revision = true && that.isSetRevision();
+    if (this_present_revision || that_present_revision) {
+      if (!(this_present_revision && that_present_revision))
+        return false;
+      if (this.revision != that.revision)
+        return false;
+    }
+
+    boolean this_present_retryable = true && this.isSetRetryable();
+    boolean that_present_retryable = true && that.isSetRetryable();
+    if (this_present_retryable || that_present_retryable) {
+      if (!(this_present_retryable && that_present_retryable))
+        return false;
+      if (this.retryable != that.retryable)
+        return false;
+    }
+
     return true;
   }
 
@@ -297,6 +436,14 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     hashCode = hashCode * 8191 + ((isSetMessage()) ? 131071 : 524287);
     if (isSetMessage())
       hashCode = hashCode * 8191 + message.hashCode();
+
+    hashCode = hashCode * 8191 + ((isSetRevision()) ? 131071 : 524287);
+    if (isSetRevision())
+      hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(revision);
+
+    hashCode = hashCode * 8191 + ((isSetRetryable()) ? 131071 : 524287);
+    if (isSetRetryable())
+      hashCode = hashCode * 8191 + ((retryable) ? 131071 : 524287);
 
     return hashCode;
   }
@@ -325,6 +472,26 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     }
     if (isSetMessage()) {
       lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.message, other.message);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
+    lastComparison = java.lang.Boolean.compare(isSetRevision(), other.isSetRevision());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetRevision()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.revision, other.revision);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
+    lastComparison = java.lang.Boolean.compare(isSetRetryable(), other.isSetRetryable());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetRetryable()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.retryable, other.retryable);
       if (lastComparison != 0) {
         return lastComparison;
       }
@@ -368,6 +535,18 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       sb.append(this.message);
     }
     first = false;
+    if (isSetRevision()) {
+      if (!first) sb.append(", ");
+      sb.append("revision:");
+      sb.append(this.revision);
+      first = false;
+    }
+    if (isSetRetryable()) {
+      if (!first) sb.append(", ");
+      sb.append("retryable:");
+      sb.append(this.retryable);
+      first = false;
+    }
     sb.append(")");
     return sb.toString();
   }
@@ -415,6 +594,22 @@ public class KeyValueException extends org.apache.thrift.TException implements o
               org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
             }
             break;
+          case 3: // REVISION
+            if (schemeField.type == org.apache.thrift.protocol.TType.I64) {
+              struct.revision = iprot.readI64();
+              struct.setRevisionIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
+          case 4: // RETRYABLE
+            if (schemeField.type == org.apache.thrift.protocol.TType.BOOL) {
+              struct.retryable = iprot.readBool();
+              struct.setRetryableIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
           default:
             org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
         }
@@ -439,6 +634,16 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (struct.message != null) {
         oprot.writeFieldBegin(MESSAGE_FIELD_DESC);
         oprot.writeString(struct.message);
+        oprot.writeFieldEnd();
+      }
+      if (struct.isSetRevision()) {
+        oprot.writeFieldBegin(REVISION_FIELD_DESC);
+        oprot.writeI64(struct.revision);
+        oprot.writeFieldEnd();
+      }
+      if (struct.isSetRetryable()) {
+        oprot.writeFieldBegin(RETRYABLE_FIELD_DESC);
+        oprot.writeBool(struct.retryable);
         oprot.writeFieldEnd();
       }
       oprot.writeFieldStop();
@@ -466,19 +671,31 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (struct.isSetMessage()) {
         optionals.set(1);
       }
-      oprot.writeBitSet(optionals, 2);
+      if (struct.isSetRevision()) {
+        optionals.set(2);
+      }
+      if (struct.isSetRetryable()) {
+        optionals.set(3);
+      }
+      oprot.writeBitSet(optionals, 4);
       if (struct.isSetOutcome()) {
         oprot.writeI32(struct.outcome.getValue());
       }
       if (struct.isSetMessage()) {
         oprot.writeString(struct.message);
       }
+      if (struct.isSetRevision()) {
+        oprot.writeI64(struct.revision);
+      }
+      if (struct.isSetRetryable()) {
+        oprot.writeBool(struct.retryable);
+      }
     }
 
     @Override
     public void read(org.apache.thrift.protocol.TProtocol prot, KeyValueException struct) throws org.apache.thrift.TException {
       org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
-      java.util.BitSet incoming = iprot.readBitSet(2);
+      java.util.BitSet incoming = iprot.readBitSet(4);
       if (incoming.get(0)) {
         struct.outcome = io.flotilla.example.kv.thrift.Outcome.findByValue(iprot.readI32());
         struct.setOutcomeIsSet(true);
@@ -486,6 +703,14 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (incoming.get(1)) {
         struct.message = iprot.readString();
         struct.setMessageIsSet(true);
+      }
+      if (incoming.get(2)) {
+        struct.revision = iprot.readI64();
+        struct.setRevisionIsSet(true);
+      }
+      if (incoming.get(3)) {
+        struct.retryable = iprot.readBool();
+        struct.setRetryableIsSet(true);
       }
     }
   }

@@ -1,0 +1,245 @@
+package io.flotilla.example.kv.client;
+
+import io.flotilla.example.kv.thrift.KeyValue;
+import io.flotilla.example.kv.thrift.KeyValueException;
+import io.flotilla.example.kv.thrift.Outcome;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.apache.thrift.TApplicationException;
+import org.apache.thrift.TBase;
+import org.apache.thrift.TException;
+import org.apache.thrift.protocol.TBinaryProtocol;
+import org.apache.thrift.protocol.TMessage;
+import org.apache.thrift.protocol.TMessageType;
+import org.apache.thrift.protocol.TProtocol;
+import org.apache.thrift.transport.TMemoryBuffer;
+import org.apache.thrift.transport.TMemoryInputTransport;
+import org.jspecify.annotations.Nullable;
+
+/** A pipelined connection to one node, with a thread that writes and one that reads. Thread safe. */
+final class Connection {
+    private static final int CONNECT_MS = 2_000;
+    private static final int BUFFER_BYTES = 64 << 10;
+    private static final int MAX_REPLY_BYTES = 16 << 20;
+    /** Longer than a node takes by default to answer or refuse a call. */
+    private static final long SILENCE_NS = 7_000_000_000L;
+    /** How long a node is avoided after its connection has failed. */
+    private static final long AVOID_NS = 1_000_000_000L;
+
+    private final String address;
+    private final @Nullable SSLContext tls;
+    private final BiConsumer<Call<?>, KeyValueException> onFailure;
+    private final Socket socket = new Socket();
+    private final Thread writer;
+    private final BlockingQueue<Call<?>> unsent = new LinkedBlockingQueue<>();
+    private final Map<Integer, Call<?>> sent = new ConcurrentHashMap<>();
+    private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
+    private volatile long activeNs = System.nanoTime();
+
+    Connection(String address, @Nullable SSLContext tls, BiConsumer<Call<?>, KeyValueException> onFailure) {
+        this.address = address;
+        this.tls = tls;
+        this.onFailure = onFailure;
+        writer = daemon("kv-client-write-" + address, this::write);
+        writer.start();
+    }
+
+    static Thread daemon(String name, Runnable task) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    static InetSocketAddress parse(String address) {
+        int colon = address.lastIndexOf(':');
+        if (colon < 1 || !address.substring(colon + 1).matches("[0-9]{1,5}")) {
+            throw new IllegalArgumentException("an endpoint must be host:port, not \"" + address + "\"");
+        }
+        return InetSocketAddress.createUnresolved(
+                address.substring(0, colon).replaceAll("[\\[\\]]", ""), Integer.parseInt(address.substring(colon + 1)));
+    }
+
+    boolean isUsable() {
+        return failure.get() == null;
+    }
+
+    void send(Call<?> call) {
+        unsent.add(call);
+        if (!isUsable()) {
+            failAll();
+        }
+    }
+
+    private void write() {
+        try {
+            Socket open = connect();
+            DataOutputStream out = new DataOutputStream(new BufferedOutputStream(open.getOutputStream(), BUFFER_BYTES));
+            DataInputStream in = new DataInputStream(new BufferedInputStream(open.getInputStream(), BUFFER_BYTES));
+            // A node of an earlier release refuses this call, and answers in order instead.
+            writeFrame(out, "pipeline", 0, new KeyValue.pipeline_args());
+            out.flush();
+            var unused = readFrame(in);
+            open.setSoTimeout(0);
+            daemon("kv-client-read-" + address, () -> read(in)).start();
+            for (int sequence = 1; isUsable(); sequence++) {
+                Call<?> call = unsent.take();
+                call.sentNs = System.nanoTime();
+                sent.put(sequence, call);
+                writeFrame(out, call.method, sequence, call.arguments);
+                if (unsent.isEmpty()) {
+                    out.flush();
+                }
+            }
+        } catch (IOException | TException | InterruptedException | RuntimeException e) {
+            close(e.toString());
+        } finally {
+            failAll();
+        }
+    }
+
+    private Socket connect() throws IOException {
+        InetSocketAddress named = parse(address);
+        socket.setTcpNoDelay(true);
+        socket.connect(new InetSocketAddress(named.getHostString(), named.getPort()), CONNECT_MS);
+        socket.setSoTimeout(2 * CONNECT_MS);
+        if (tls == null) {
+            return socket;
+        }
+        SSLSocket secure =
+                (SSLSocket) tls.getSocketFactory().createSocket(socket, named.getHostString(), named.getPort(), true);
+        SSLParameters parameters = secure.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        secure.setSSLParameters(parameters);
+        return secure;
+    }
+
+    private static void writeFrame(DataOutputStream out, String method, int sequence, TBase<?, ?> arguments)
+            throws IOException, TException {
+        TMemoryBuffer buffer = new TMemoryBuffer(256);
+        TProtocol protocol = new TBinaryProtocol(buffer);
+        protocol.writeMessageBegin(new TMessage(method, TMessageType.CALL, sequence));
+        arguments.write(protocol);
+        protocol.writeMessageEnd();
+        out.writeInt(buffer.length());
+        out.write(buffer.getArray(), 0, buffer.length());
+    }
+
+    private static TProtocol readFrame(DataInputStream in) throws IOException, TException {
+        int length = in.readInt();
+        if (length < 1 || length > MAX_REPLY_BYTES) {
+            throw new IOException("a reply cannot have " + length
+                    + " bytes; check that this is the Thrift port, and its TLS setting");
+        }
+        byte[] frame = new byte[length];
+        in.readFully(frame);
+        return new TBinaryProtocol(new TMemoryInputTransport(frame));
+    }
+
+    private void read(DataInputStream in) {
+        try {
+            while (isUsable()) {
+                TProtocol reply = readFrame(in);
+                TMessage head = reply.readMessageBegin();
+                activeNs = System.nanoTime();
+                Call<?> call = sent.remove(head.seqid);
+                if (call != null) {
+                    deliver(call, head, reply);
+                }
+            }
+        } catch (IOException | TException | RuntimeException e) {
+            close(e.toString());
+        }
+    }
+
+    private void deliver(Call<?> call, TMessage head, TProtocol reply) {
+        try {
+            if (head.type == TMessageType.EXCEPTION) {
+                throw new KeyValueException(
+                        Outcome.NOT_APPLIED,
+                        String.valueOf(TApplicationException.readFrom(reply).getMessage()));
+            }
+            call.complete(reply);
+        } catch (KeyValueException e) {
+            onFailure.accept(call, e);
+        } catch (TException | RuntimeException e) {
+            lose(call, "its reply is malformed: " + e);
+        }
+    }
+
+    /** Fails calls that are late, and closes the connection of a node that hangs. Returns whether to discard this object. */
+    boolean expire(long nowNs, long timeoutNs) {
+        if (!isUsable()) {
+            return nowNs - activeNs > AVOID_NS;
+        }
+        for (Call<?> call : unsent) {
+            if (nowNs - call.startNs >= timeoutNs && unsent.remove(call)) {
+                onFailure.accept(
+                        call, new KeyValueException(Outcome.NOT_APPLIED, "timed out before it was sent to " + address));
+            }
+        }
+        sent.forEach((sequence, call) -> {
+            if (nowNs - call.sentNs > SILENCE_NS && nowNs - activeNs > SILENCE_NS) {
+                close("no reply for " + TimeUnit.NANOSECONDS.toSeconds(SILENCE_NS) + " s");
+            } else if (nowNs - call.startNs >= timeoutNs && sent.remove(sequence) != null) {
+                lose(call, "no reply before the timeout");
+            }
+        });
+        return false;
+    }
+
+    void close(String reason) {
+        if (isUsable()) {
+            activeNs = System.nanoTime();
+        }
+        if (failure.compareAndSet(null, reason)) {
+            writer.interrupt();
+            try {
+                socket.close();
+            } catch (IOException e) {
+                failure.set(reason + "; " + e);
+            }
+        }
+        failAll();
+    }
+
+    private void failAll() {
+        for (Call<?> call = unsent.poll(); call != null; call = unsent.poll()) {
+            onFailure.accept(
+                    call,
+                    new KeyValueException(Outcome.NOT_APPLIED, address + " is unreachable: " + failure.get())
+                            .setRetryable(true));
+        }
+        for (Integer sequence : List.copyOf(sent.keySet())) {
+            Call<?> call = sent.remove(sequence);
+            if (call != null) {
+                lose(call, String.valueOf(failure.get()));
+            }
+        }
+    }
+
+    /** The call was sent, so only a read can be repeated. */
+    private void lose(Call<?> call, String reason) {
+        onFailure.accept(
+                call,
+                new KeyValueException(
+                                call.writes ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
+                                address + " did not answer: " + reason)
+                        .setRetryable(!call.writes));
+    }
+}

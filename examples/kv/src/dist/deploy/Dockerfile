@@ -1,0 +1,10 @@
+# In the unpacked archive: docker build -f deploy/Dockerfile -t flotilla-kv .
+FROM eclipse-temurin:17-jre
+COPY bin /opt/flotilla-kv/bin
+COPY lib /opt/flotilla-kv/lib
+RUN mkdir /data && chown 10001:10001 /data
+ENV PATH=/opt/flotilla-kv/bin:$PATH FLOTILLA_DATA_DIR=/data
+USER 10001:10001
+VOLUME /data
+EXPOSE 7001 7002 7003
+ENTRYPOINT ["flotilla-kv"]

@@ -1,0 +1,84 @@
+# Needs the image from the Dockerfile, and a secret with a certificate for every pod:
+#   flotilla-kv certs pki --nodes=kv-0=kv-0.kv,kv-1=kv-1.kv,kv-2=kv-2.kv
+#   mkdir secret && cp pki/ca.pem pki/auth.conf pki/kv-* secret
+#   kubectl create secret generic kv --from-file=secret
+# Before scaling down, run "flotilla-kv remove" for the pod and delete its volume claim afterwards.
+apiVersion: v1
+kind: Service
+metadata:
+  name: kv
+spec:
+  clusterIP: None
+  # Seeds must find each other before they are ready.
+  publishNotReadyAddresses: true
+  selector: { app: kv }
+  ports:
+    - { name: raft, port: 7001 }
+    - { name: https, port: 7002 }
+    - { name: thrift, port: 7003 }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: kv
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: kv }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: kv
+spec:
+  serviceName: kv
+  replicas: 3
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: { app: kv }
+  template:
+    metadata:
+      labels: { app: kv }
+    spec:
+      enableServiceLinks: false
+      securityContext: { runAsNonRoot: true, fsGroup: 10001 }
+      containers:
+        - name: kv
+          image: flotilla-kv
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: POD
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+          args:
+            - --host.id=$(POD)
+            - --host.address=$(POD).kv:7001
+            - --host.listen=0.0.0.0:7001
+            - --thrift.port=7003
+            - --join=kv-0.kv:7002,kv-1.kv:7002,kv-2.kv:7002
+            - --bootstrap.expect=3
+            - --replicas=3
+            - --tls.ca=/secret/ca.pem
+            - --tls.cert=/secret/$(POD).pem
+            - --tls.key=/secret/$(POD).key
+            - --http.tls
+            - --auth.file=/secret/auth.conf
+          readinessProbe:
+            httpGet: { path: /readyz, port: 7002, scheme: HTTPS }
+          livenessProbe:
+            httpGet: { path: /healthz, port: 7002, scheme: HTTPS }
+            initialDelaySeconds: 60
+            timeoutSeconds: 5
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: secret, mountPath: /secret, readOnly: true }
+      volumes:
+        - name: secret
+          secret: { secretName: kv, defaultMode: 0440 }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 10Gi }

@@ -1,0 +1,53 @@
+package io.flotilla.example.kv.api;
+
+import io.flotilla.ConsistencyReport;
+import io.flotilla.placement.Move;
+import io.flotilla.placement.PlacementConfig;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Operations on the cluster as a whole. Thread safe and non-blocking; futures fail with a {@link FlotillaException}. */
+public interface AdminService {
+    /** A configuration, and the moves that it calls for. */
+    record Plan(PlacementConfig config, List<Move> moves) {}
+
+    /** A group's state, held by one node for a backup. */
+    record BackupView(String host, long id, long index) {}
+
+    /** For each group, the Thrift address of its leader or else an empty string; and the addresses of all live nodes. */
+    record Routes(List<String> leaders, List<String> nodes) {}
+
+    /** Reads the configuration. Until one is stored, it has version 0 and lists the current members. */
+    CompletableFuture<PlacementConfig> config();
+
+    /** Replaces the configuration that has the version of {@code next}, or only plans that. */
+    CompletableFuture<Plan> configure(PlacementConfig next, boolean dryRun);
+
+    /** Needs no quorum, and is up to a second old. */
+    CompletableFuture<ClusterStatus> status();
+
+    /** As {@link #status}, for each group. */
+    CompletableFuture<List<ClusterStatus.Group>> groupStates();
+
+    /** As {@link #status}, for clients. */
+    CompletableFuture<Routes> routes();
+
+    /** Moves a node's leaderships away, or ends that. Returns the groups that it still leads. */
+    CompletableFuture<List<Long>> drain(String hostId, boolean undo);
+
+    CompletableFuture<@Nullable Void> transfer(long group, String hostId);
+
+    CompletableFuture<ConsistencyReport> check(long group);
+
+    /** Captures a state of the group that contains every acknowledged write. It expires after a minute without a read. */
+    CompletableFuture<BackupView> openBackup(long group);
+
+    /** Returns the encoded {@link KvPage} after a key. The last page releases the view. */
+    CompletableFuture<byte[]> readBackup(String hostId, long id, byte[] after);
+
+    /** Returns this node's metrics in Prometheus' text format. */
+    CompletableFuture<String> metrics();
+
+    SeedInfo seed();
+}

@@ -1,0 +1,73 @@
+package io.flotilla.example.kv.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.example.kv.api.Json;
+import java.io.PrintStream;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import me.tongfei.progressbar.DelegatingProgressBarConsumer;
+import me.tongfei.progressbar.ProgressBar;
+import me.tongfei.progressbar.ProgressBarBuilder;
+import me.tongfei.progressbar.ProgressBarStyle;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** What all commands share: help, the output format and progress bars. */
+@SuppressWarnings("NullAway.Init") // set by picocli
+abstract class Action implements Callable<Integer> {
+    enum Format {
+        TABLE,
+        JSON
+    }
+
+    @Spec
+    CommandSpec spec;
+
+    @Option(names = "--output", paramLabel = "table|json", description = "Output format (default: table).")
+    Format format = Format.TABLE;
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help.")
+    boolean help;
+
+    /** Returns the exit code. */
+    abstract int run() throws Exception;
+
+    @Override
+    public final Integer call() throws Exception {
+        try {
+            return run();
+        } finally {
+            out().flush();
+        }
+    }
+
+    final PrintStream out() {
+        return ((Cli) spec.root().userObject()).out;
+    }
+
+    /** Prints a result as JSON or as text, as the user has asked. */
+    final void print(Object json, Object text) {
+        out().writeBytes(((format == Format.JSON ? Json.write(json) : text.toString()) + "\n").getBytes(UTF_8));
+    }
+
+    /** A bar on standard error, drawn only on a terminal. */
+    @SuppressWarnings("SystemConsoleNull") // JDK 17 has no Console.isTerminal
+    final ProgressBar progress(String task, long total) {
+        ProgressBarBuilder bar = new ProgressBarBuilder()
+                .setTaskName(task)
+                .setInitialMax(total)
+                .setStyle(ProgressBarStyle.ASCII)
+                .setUpdateIntervalMillis(200);
+        return (System.console() != null ? bar : bar.setConsumer(new DelegatingProgressBarConsumer(line -> {}, 80)))
+                .build();
+    }
+
+    static String size(long bytes) {
+        return String.format(Locale.ROOT, "%.1f MiB", bytes / 1048576.0);
+    }
+}

@@ -1,0 +1,159 @@
+package io.flotilla.example.kv.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.example.kv.config.KvConfigException;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import picocli.AutoComplete;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** Parses a command line, runs the command, and turns its failure into one message and an exit code. */
+@Command(
+        name = "flotilla-kv",
+        description = "A replicated key-value store. Without a command it runs a node; see flotilla-kv --help.",
+        subcommands = {
+            KeyCommands.Get.class,
+            KeyCommands.Put.class,
+            KeyCommands.Del.class,
+            KeyCommands.Scan.class,
+            StatusCommand.class,
+            NodeCommands.Members.class,
+            NodeCommands.Remove.class,
+            NodeCommands.Drain.class,
+            NodeCommands.Transfer.class,
+            ConfigCommand.class,
+            CheckCommand.class,
+            BackupCommand.class,
+            RestoreCommand.class,
+            OfflineCommands.Inspect.class,
+            OfflineCommands.Verify.class,
+            OfflineCommands.Compact.class,
+            Cli.Repair.class,
+            CertsCommand.class,
+            Cli.Completion.class,
+            CommandLine.HelpCommand.class
+        },
+        exitCodeListHeading = "%nExit codes:%n",
+        exitCodeList = {
+            "0:success",
+            "1:failed, or found a problem",
+            "2:invalid arguments",
+            "3:key not found, or ifRevision did not match",
+            "4:unreachable or unavailable; nothing was changed",
+            "5:not authenticated or not allowed",
+            "6:a write may or may not have been applied"
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  export FLOTILLA_ENDPOINTS=10.0.0.1:7002,10.0.0.2:7002",
+            "  flotilla-kv status",
+            "  flotilla-kv help backup"
+        })
+public final class Cli {
+    /** The options that can come from FLOTILLA_ variables. */
+    private static final Set<String> FROM_ENVIRONMENT =
+            Set.of("--endpoints", "--token", "--token.file", "--tls.ca", "--tls.cert", "--tls.key", "--data.dir");
+
+    final PrintStream out;
+    final PrintStream err;
+
+    private Cli(PrintStream out, PrintStream err) {
+        this.out = out;
+        this.err = err;
+    }
+
+    /** Whether the arguments name a command, and not the settings of a node. */
+    public static boolean isCommand(List<String> arguments) {
+        int position = commandPosition(arguments);
+        return position < arguments.size()
+                && Arrays.stream(Cli.class.getAnnotation(Command.class).subcommands())
+                        .anyMatch(
+                                type -> type.getAnnotation(Command.class).name().equals(arguments.get(position)));
+    }
+
+    private static int commandPosition(List<String> arguments) {
+        return (int) arguments.stream()
+                .takeWhile(argument -> argument.startsWith("--"))
+                .count();
+    }
+
+    /** Runs a command, and returns its exit code. Options of the form {@code --name=value} may precede its name. */
+    public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
+        List<String> ordered = new ArrayList<>(arguments);
+        ordered.add(0, ordered.remove(commandPosition(arguments)));
+        return new CommandLine(new Cli(out, err))
+                .setExpandAtFiles(false)
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .setOut(new PrintWriter(out, true, UTF_8))
+                .setErr(new PrintWriter(err, true, UTF_8))
+                .setDefaultValueProvider(argument -> argument instanceof CommandLine.Model.OptionSpec option
+                                && FROM_ENVIRONMENT.contains(option.longestName())
+                        ? environment.get("FLOTILLA_"
+                                + option.longestName()
+                                        .substring(2)
+                                        .toUpperCase(Locale.ROOT)
+                                        .replace('.', '_'))
+                        : null)
+                .setParameterExceptionHandler((e, given) -> {
+                    err.println("flotilla-kv: " + e.getMessage() + "; see: flotilla-kv help "
+                            + e.getCommandLine().getCommandName());
+                    return CommandFailure.USAGE;
+                })
+                .setExecutionExceptionHandler((e, command, parsed) -> {
+                    err.println("flotilla-kv " + command.getCommandName() + ": " + Table.printable(describe(e)));
+                    return e instanceof CommandFailure failure
+                            ? failure.exitCode
+                            : e instanceof KvConfigException ? CommandFailure.USAGE : CommandFailure.FAILED;
+                })
+                .execute(ordered.toArray(String[]::new));
+    }
+
+    private static String describe(Exception e) {
+        if (e instanceof FileSystemException file && file.getReason() == null) {
+            return file.getFile()
+                    + (e instanceof NoSuchFileException
+                            ? " does not exist"
+                            : e instanceof AccessDeniedException
+                                    ? ": permission denied"
+                                    : " already exists or is not usable");
+        }
+        return e.getMessage() == null ? e.toString() : e.getMessage().replace("\n", "; ");
+    }
+
+    /** For help and completion. {@code KvNode} runs the command itself, with the arguments of earlier releases. */
+    @Command(
+            name = "repair",
+            description = "Recover a stopped node from permanent loss of quorum.",
+            footer = "%nSee: flotilla-kv repair --help")
+    static final class Repair implements Callable<Integer> {
+        @Override
+        public Integer call() {
+            throw new CommandFailure(CommandFailure.USAGE, "put repair before its options");
+        }
+    }
+
+    @Command(
+            name = "completion",
+            description = "Print a completion script for bash and zsh.",
+            footerHeading = "%nExample:%n",
+            footer = "  source <(flotilla-kv completion)")
+    static final class Completion extends Action {
+        @Override
+        int run() {
+            out().print(AutoComplete.bash("flotilla-kv", spec.root().commandLine()));
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package io.flotilla.example.kv.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
+import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.example.kv.config.TextFile;
+import io.flotilla.example.kv.security.ClientTls;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.StringJoiner;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that reach a cluster, and requests to it. A request moves on to the next endpoint only when that is safe. */
+final class Endpoints {
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+
+    @Option(
+            names = "--endpoints",
+            split = ",",
+            paramLabel = "HOST:PORT",
+            description = "HTTP addresses of nodes (default: 127.0.0.1:7002, or FLOTILLA_ENDPOINTS).")
+    List<String> addresses = List.of("127.0.0.1:7002");
+
+    @Option(
+            names = "--token",
+            paramLabel = "SECRET",
+            description = "Bearer token. Other users can see arguments, so prefer FLOTILLA_TOKEN or a file.")
+    @Nullable
+    String token;
+
+    @Option(names = "--token.file", paramLabel = "FILE", description = "File with the bearer token.")
+    @Nullable
+    Path tokenFile;
+
+    @Option(names = "--tls.ca", paramLabel = "FILE", description = "CA certificate; selects HTTPS.")
+    @Nullable
+    Path ca;
+
+    @Option(names = "--tls.cert", paramLabel = "FILE", description = "Client certificate.")
+    @Nullable
+    Path certificate;
+
+    @Option(names = "--tls.key", paramLabel = "FILE", description = "Its key.")
+    @Nullable
+    Path key;
+
+    /** Of one request. */
+    Duration timeout = Duration.ofSeconds(40);
+
+    private @Nullable HttpClient http;
+    private int current;
+
+    /** Builds a path with a query from names and values; null values are left out. */
+    static String target(String path, @Nullable Object... pairs) {
+        StringJoiner query = new StringJoiner("&", path + "?", "").setEmptyValue(path);
+        for (int i = 0; i < pairs.length; i += 2) {
+            Object value = pairs[i + 1];
+            if (value != null) {
+                query.add(pairs[i] + "="
+                        + URLEncoder.encode(value.toString(), UTF_8).replace("+", "%20"));
+            }
+        }
+        return query.toString();
+    }
+
+    /** Returns the result of a request without a body. */
+    JsonElement result(String method, String target) throws IOException {
+        return envelope(send(method, target, new byte[0])).get("result");
+    }
+
+    <T> T result(String method, String target, Class<T> type) throws IOException {
+        return new Gson().fromJson(result(method, target), type);
+    }
+
+    /** Returns a successful response, and otherwise throws {@link CommandFailure}. */
+    HttpResponse<byte[]> send(String method, String target, byte[] body) throws IOException {
+        List<String> failures = new ArrayList<>();
+        HttpClient client = client();
+        for (int i = 0; i < addresses.size(); i++, current++) {
+            String address = addresses.get(current % addresses.size());
+            HttpRequest request = request(address, method, target, body);
+            try {
+                HttpResponse<byte[]> response = client.send(request, HttpResponse.BodyHandlers.ofByteArray());
+                if (response.statusCode() < 300) {
+                    return response;
+                }
+                CommandFailure failure = failure(response);
+                if (failure.exitCode != CommandFailure.UNAVAILABLE) {
+                    throw failure;
+                }
+                failures.add(address + ": " + failure.getMessage());
+            } catch (ConnectException | HttpConnectTimeoutException e) {
+                failures.add("cannot connect to " + address + "; check --endpoints and that the node runs");
+            } catch (SSLException e) {
+                failures.add("TLS with " + address + " failed (" + e.getMessage()
+                        + "); check --tls.ca and the node's http.tls");
+            } catch (IOException e) {
+                String message =
+                        "no answer from " + address + " (" + e.getMessage() + "); if it serves HTTPS, give --tls.ca";
+                if (!method.equals("GET")) {
+                    throw new CommandFailure(CommandFailure.UNKNOWN, message + "; the request may have been applied");
+                }
+                failures.add(message);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new CommandFailure(CommandFailure.UNKNOWN, "interrupted");
+            }
+        }
+        throw new CommandFailure(CommandFailure.UNAVAILABLE, String.join("; ", failures));
+    }
+
+    static JsonObject envelope(HttpResponse<byte[]> response) {
+        try {
+            if (JsonParser.parseString(new String(response.body(), UTF_8)) instanceof JsonObject envelope
+                    && envelope.has("msg")) {
+                return envelope;
+            }
+        } catch (JsonParseException e) { // reported below
+        }
+        throw new CommandFailure(
+                CommandFailure.FAILED,
+                response.uri().getAuthority() + " is not a flotilla-kv node (HTTP status " + response.statusCode()
+                        + ")");
+    }
+
+    private static CommandFailure failure(HttpResponse<byte[]> response) {
+        JsonObject error = envelope(response);
+        String message = error.get("msg").getAsString();
+        if (new JsonPrimitive("unknown").equals(error.get("outcome"))) {
+            return new CommandFailure(CommandFailure.UNKNOWN, message + "; the request may have been applied");
+        }
+        return new CommandFailure(
+                switch (response.statusCode()) {
+                    case 400, 413, 414 -> CommandFailure.USAGE;
+                    case 401, 403 -> CommandFailure.DENIED;
+                    case 412 -> CommandFailure.NO_MATCH;
+                    case 429, 503, 504 -> CommandFailure.UNAVAILABLE;
+                    default -> CommandFailure.FAILED;
+                },
+                message);
+    }
+
+    private HttpClient client() throws IOException {
+        if (http == null) {
+            if ((certificate == null) != (key == null) || (certificate != null && ca == null)) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE, "a client certificate needs --tls.ca, --tls.cert and --tls.key");
+            }
+            token = tokenFile != null ? TextFile.read(tokenFile).strip() : token;
+            if (token != null && !token.matches("[!-~]+")) {
+                throw new CommandFailure(CommandFailure.USAGE, "the token must be printable ASCII without spaces");
+            }
+            HttpClient.Builder builder =
+                    HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_TIMEOUT);
+            http = (ca == null ? builder : builder.sslContext(ClientTls.context(ca, certificate, key))).build();
+        }
+        return http;
+    }
+
+    private HttpRequest request(String address, String method, String target, byte[] body) {
+        try {
+            boolean secure = address.startsWith("https://") || (ca != null && !address.startsWith("http://"));
+            HostPort node = HostPort.parse(
+                    address.strip().replaceFirst("^https?://", "").replaceFirst("/$", ""));
+            HttpRequest.Builder request = HttpRequest.newBuilder(
+                            URI.create((secure ? "https://" : "http://") + node + target))
+                    .timeout(timeout)
+                    .method(method, HttpRequest.BodyPublishers.ofByteArray(body))
+                    .header(
+                            "Content-Type",
+                            method.equals("PUT") ? "application/json" : "application/x-www-form-urlencoded");
+            return (token == null ? request : request.header("Authorization", "Bearer " + token)).build();
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(CommandFailure.USAGE, "--endpoints: " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package io.flotilla.example.kv.cli;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import io.flotilla.example.kv.api.Json;
+import io.flotilla.example.kv.api.RequestLimits;
+import io.flotilla.example.kv.store.KvCommand;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.net.http.HttpResponse;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that read and write keys. */
+final class KeyCommands {
+    private KeyCommands() {}
+
+    @Command(
+            name = "get",
+            description = "Print the value of a key.",
+            footerHeading = "%nExample:%n",
+            footer = "  flotilla-kv get greeting")
+    static final class Get extends ClusterAction {
+        @Parameters(paramLabel = "KEY")
+        String key = "";
+
+        @Option(names = "--stale", description = "Allow a stale value, which needs no quorum.")
+        boolean stale;
+
+        @Option(names = "--raw", description = "Print the exact bytes, without a newline or escapes.")
+        boolean raw;
+
+        @Override
+        int run() throws IOException {
+            HttpResponse<byte[]> response;
+            try {
+                response = cluster.send(
+                        "GET", Endpoints.target("/raft/key", "key", key, "sync", !stale, "raw", true), new byte[0]);
+            } catch (CommandFailure e) {
+                throw "key not found".equals(e.getMessage())
+                        ? new CommandFailure(CommandFailure.NO_MATCH, "key not found: " + key)
+                        : e;
+            }
+            String text = Json.text(response.body());
+            Map<String, @Nullable Object> json = new LinkedHashMap<>();
+            json.put("key", key);
+            json.put("value", text);
+            if (text == null) {
+                json.put("valueBase64", Base64.getEncoder().encodeToString(response.body()));
+            }
+            json.put("revision", revision(response));
+            if (raw) {
+                out().writeBytes(response.body());
+            } else {
+                print(
+                        json,
+                        new String(response.body(), UTF_8)
+                                .lines()
+                                .map(Table::printable)
+                                .collect(Collectors.joining("\n")));
+            }
+            return 0;
+        }
+    }
+
+    /** What put and del share. */
+    abstract static class Write extends ClusterAction {
+        @Parameters(index = "0", paramLabel = "KEY")
+        String key = "";
+
+        @Option(
+                names = "--if-revision",
+                paramLabel = "N",
+                description = "Only if the key has this revision; 0 means absent.")
+        @Nullable
+        Long ifRevision;
+
+        int send(String method, byte[] form) throws IOException {
+            long revision = revision(
+                    cluster.send(method, Endpoints.target("/raft/key", "key", key, "ifRevision", ifRevision), form));
+            print(Map.of("revision", revision), revision == 0 ? "OK" : "OK, revision " + revision);
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "put",
+            description = "Store a value.",
+            footerHeading = "%nExample:%n",
+            footer = {"  flotilla-kv put greeting hello", "  flotilla-kv put logo --if-revision=0 < logo.png"})
+    static final class Put extends Write {
+        @Parameters(index = "1", arity = "0..1", paramLabel = "VALUE", description = "Default: standard input.")
+        @Nullable
+        String value;
+
+        @Override
+        int run() throws IOException {
+            byte[] bytes = value != null ? value.getBytes(UTF_8) : System.in.readNBytes(KvCommand.MAX_VALUE_BYTES + 1);
+            return send(
+                    "POST",
+                    ("val=" + URLEncoder.encode(new String(bytes, ISO_8859_1), ISO_8859_1)).getBytes(ISO_8859_1));
+        }
+    }
+
+    @Command(
+            name = "del",
+            description = "Delete a key.",
+            footerHeading = "%nExample:%n",
+            footer = "  flotilla-kv del greeting")
+    static final class Del extends Write {
+        @Override
+        int run() throws IOException {
+            return send("DELETE", new byte[0]);
+        }
+    }
+
+    @Command(
+            name = "scan",
+            description = "List keys in byte order, one page at a time.",
+            footerHeading = "%nExample:%n",
+            footer = "  flotilla-kv scan --prefix=user/ --all --output=json")
+    static final class Scan extends ClusterAction {
+        @Option(names = "--prefix", paramLabel = "TEXT")
+        String prefix = "";
+
+        @Option(names = "--after", paramLabel = "KEY", description = "Start after this key.")
+        String after = "";
+
+        @Option(names = "--limit", paramLabel = "N", description = "Keys per page, up to 1000 (default: 100).")
+        int limit = RequestLimits.DEFAULT_PAGE;
+
+        @Option(names = "--all", description = "Print all pages; with JSON, one per line.")
+        boolean all;
+
+        @Override
+        int run() throws IOException {
+            JsonElement next = new JsonPrimitive(after);
+            do {
+                JsonObject page = cluster.result(
+                                "GET",
+                                Endpoints.target(
+                                        "/raft/keys",
+                                        "prefix",
+                                        prefix,
+                                        "after",
+                                        next.getAsString(),
+                                        "limit",
+                                        limit,
+                                        "sync",
+                                        true))
+                        .getAsJsonObject();
+                Table table = new Table("KEY", "REVISION", "VALUE");
+                for (JsonElement each : page.getAsJsonArray("items")) {
+                    JsonObject item = each.getAsJsonObject();
+                    table.row(
+                            item.get("key").getAsString(),
+                            item.get("revision"),
+                            item.has("valueBase64")
+                                    ? "base64:" + item.get("valueBase64").getAsString()
+                                    : item.get("value").getAsString());
+                }
+                next = page.get("next");
+                print(page, table + (all || next.isJsonNull() ? "" : "\nMore keys follow; use --after or --all."));
+            } while (all && !next.isJsonNull() && !out().checkError());
+            return 0;
+        }
+    }
+
+    private static long revision(HttpResponse<?> response) {
+        return response.headers().firstValueAsLong("flotilla-revision").orElse(0);
+    }
+}

@@ -1,0 +1,217 @@
+package io.flotilla.example.kv.cli;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.RepairPlan;
+import io.flotilla.StoppedHost;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.config.KvConfigReader;
+import io.flotilla.example.kv.node.HostWiring;
+import io.flotilla.example.kv.store.BackupFile;
+import io.flotilla.example.kv.store.KvStore;
+import io.flotilla.example.kv.store.KvStoreException;
+import io.flotilla.example.kv.store.KvView;
+import io.flotilla.logdb.LmdbLogDb;
+import io.flotilla.placement.Placement;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UTFDataFormatException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import me.tongfei.progressbar.ProgressBar;
+import me.tongfei.progressbar.wrapped.ProgressBarWrappedInputStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that examine or shrink the data directory of a stopped node. */
+final class OfflineCommands {
+    private OfflineCommands() {}
+
+    /** Opens the node's stores under the lock of its directory, which a running node holds. */
+    abstract static class OnStoppedNode extends Action {
+        abstract int run(KvConfig config, StoppedHost host, KvStore store, List<RepairPlan> groups) throws Exception;
+
+        final int open(Path dataDir) throws Exception {
+            KvConfig config = KvConfigReader.stopped(dataDir);
+            try (StoppedHost host = StoppedHost.open(HostWiring.host(config));
+                    KvStore store = KvStore.open(config.stateDir(), config.identity())) {
+                return run(config, host, store, host.plans());
+            }
+        }
+    }
+
+    @Command(
+            name = "inspect",
+            description = "Show what a stopped node stores.",
+            footerHeading = "%nExample:%n",
+            footer = "  flotilla-kv inspect --data.dir=/var/lib/flotilla-kv")
+    static final class Inspect extends OnStoppedNode {
+        @Option(names = "--data.dir", required = true, paramLabel = "DIR")
+        Path dataDir = Path.of("");
+
+        /** One replica. {@code appliedIndex} is that of its last command. */
+        record Replica(String group, long lastTerm, long lastIndex, long appliedIndex, List<String> members) {}
+
+        @Override
+        int run() throws Exception {
+            return open(dataDir);
+        }
+
+        @Override
+        int run(KvConfig config, StoppedHost host, KvStore store, List<RepairPlan> groups) throws KvStoreException {
+            List<Replica> replicas = groups.stream()
+                    .map(plan -> new Replica(
+                            name(plan),
+                            plan.lastTerm(),
+                            plan.lastIndex(),
+                            store.appliedIndex(plan.groupId()),
+                            List.copyOf(plan.before().all().values())))
+                    .toList();
+            Table table = new Table("GROUP", "LAST TERM", "LAST INDEX", "APPLIED", "MEMBERS");
+            replicas.forEach(each -> table.row(
+                    each.group, each.lastTerm, each.lastIndex, each.appliedIndex, String.join(",", each.members)));
+            KvStore.Usage state = store.usage();
+            long logBytes = host.storeInfo().fileBytes();
+            print(
+                    Map.of(
+                            "node",
+                            config.hostId(),
+                            "deployment",
+                            config.deployment(),
+                            "state",
+                            state,
+                            "logBytes",
+                            logBytes,
+                            "replicas",
+                            replicas),
+                    "Node " + config.hostId() + " of " + config.deployment() + ": state " + size(state.fileBytes())
+                            + " (" + size(state.liveBytes()) + " live), log " + size(logBytes) + "\n\n" + table);
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "verify",
+            description = "Verify every checksum of a stopped node, or of a backup.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  flotilla-kv verify --data.dir=/var/lib/flotilla-kv", "  flotilla-kv verify kv.fkvb"})
+    static final class Verify extends OnStoppedNode {
+        @Option(names = "--data.dir", paramLabel = "DIR")
+        @Nullable
+        Path dataDir;
+
+        @Parameters(arity = "0..1", paramLabel = "BACKUP")
+        @Nullable
+        Path file;
+
+        @Override
+        int run() throws Exception {
+            if (file != null) {
+                BackupFile.Summary backup = verifyBackup(this, file);
+                print(
+                        backup,
+                        file + " is intact: " + backup.keys() + " keys in " + backup.groups() + " groups of "
+                                + backup.deployment() + ".");
+                return 0;
+            }
+            if (dataDir == null) {
+                throw new CommandFailure(CommandFailure.USAGE, "give --data.dir or a backup file");
+            }
+            return open(dataDir);
+        }
+
+        @Override
+        int run(KvConfig config, StoppedHost host, KvStore store, List<RepairPlan> groups) {
+            Map<String, String> damaged = new LinkedHashMap<>();
+            try (ProgressBar bar = progress("verify", groups.size())) {
+                for (RepairPlan plan : groups) {
+                    try (KvView view = store.freeze(plan.groupId())) {
+                        host.verify(plan.groupId());
+                        view.hash(() -> false);
+                    } catch (KvStoreException | FlotillaException e) {
+                        damaged.put(name(plan), String.valueOf(e.getMessage()));
+                    }
+                    bar.step();
+                }
+            }
+            Table table = new Table("GROUP", "DAMAGE");
+            damaged.forEach(table::row);
+            print(
+                    Map.of("replicas", groups.size(), "damaged", damaged),
+                    damaged.isEmpty()
+                            ? "All " + groups.size() + " replicas are intact."
+                            : table + "\nEmpty the data directory and start the node with --join.");
+            return damaged.isEmpty() ? 0 : CommandFailure.FAILED;
+        }
+    }
+
+    @Command(
+            name = "compact",
+            description =
+                    "Return the unused space of a stopped node. Needs room for a copy of its live data; safe to kill.",
+            footerHeading = "%nExample:%n",
+            footer = "  flotilla-kv compact --data.dir=/var/lib/flotilla-kv")
+    static final class Compact extends Action {
+        @Option(names = "--data.dir", required = true, paramLabel = "DIR")
+        Path dataDir = Path.of("");
+
+        @Override
+        int run() throws Exception {
+            KvConfig config = KvConfigReader.stopped(dataDir);
+            long before;
+            try (ProgressBar bar = progress("compact", 3)) {
+                try (StoppedHost host = StoppedHost.open(HostWiring.host(config))) {
+                    before = bytes();
+                    try (KvStore store = KvStore.open(config.stateDir(), config.identity())) {
+                        host.plans().stream()
+                                .map(RepairPlan::groupId)
+                                .filter(group -> group < config.groups())
+                                .forEach(group -> host.truncateLog(group, store.appliedIndex(group)));
+                    }
+                    bar.step();
+                    KvStore.compact(config.stateDir());
+                    bar.step();
+                }
+                LmdbLogDb.compact(config.dataDir().resolve("raft").resolve("log"));
+                bar.step();
+            }
+            print(
+                    Map.of("bytesBefore", before, "bytesAfter", bytes()),
+                    "Compacted " + dataDir + " from " + size(before) + " to " + size(bytes()) + ".");
+            return 0;
+        }
+
+        private long bytes() throws IOException {
+            try (Stream<Path> tree = Files.walk(dataDir.toRealPath())) {
+                return tree.filter(Files::isRegularFile)
+                        .mapToLong(path -> path.toFile().length())
+                        .sum();
+            }
+        }
+    }
+
+    static BackupFile.Summary verifyBackup(Action action, Path file) throws IOException {
+        if (Files.isDirectory(file)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    file + " is a directory, not a backup; a node's directory goes into --data.dir");
+        }
+        try (ProgressBar bar = action.progress("verify", Files.size(file));
+                InputStream in = new ProgressBarWrappedInputStream(Files.newInputStream(file), bar);
+                BackupFile backup = new BackupFile(in)) {
+            return backup.verify();
+        } catch (KvStoreException | UTFDataFormatException e) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED, file + " cannot be used: " + e.getMessage() + "; use another backup");
+        }
+    }
+
+    private static String name(RepairPlan plan) {
+        return plan.groupId() == Placement.METADATA_GROUP ? "metadata" : Long.toString(plan.groupId());
+    }
+}

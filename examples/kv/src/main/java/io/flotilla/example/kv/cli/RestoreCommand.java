@@ -1,0 +1,154 @@
+package io.flotilla.example.kv.cli;
+
+import io.flotilla.InitialData;
+import io.flotilla.StoppedHost;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.config.KvConfigException;
+import io.flotilla.example.kv.config.KvConfigReader;
+import io.flotilla.example.kv.config.NodeRecord;
+import io.flotilla.example.kv.node.HostWiring;
+import io.flotilla.example.kv.store.BackupFile;
+import io.flotilla.example.kv.store.KvStoreException;
+import io.flotilla.statemachine.StateMachineKind;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import me.tongfei.progressbar.ProgressBar;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "restore",
+        description = {
+            "Create the data directory of one node of a new cluster from a backup.",
+            "Run it for every node in --members, with the same file, --members and --deployment. Other node settings are recorded too. Then start the nodes."
+        },
+        footerHeading = "%nExample:%n",
+        footer = {
+            "  flotilla-kv restore kv.fkvb --deployment=drill --host.id=r1 --data.dir=r1 \\",
+            "    --members=r1=127.0.0.1:8001,r2=127.0.0.1:8011,r3=127.0.0.1:8021"
+        })
+final class RestoreCommand extends Action {
+    /** More writes than the old cluster can have taken after the backup, so no revision is used twice. */
+    private static final long REVISION_GAP = 1L << 40;
+
+    @Parameters(paramLabel = "FILE")
+    Path file = Path.of("");
+
+    @Option(names = "--data.dir", required = true, paramLabel = "DIR", description = "Must be empty or absent.")
+    Path dataDir = Path.of("");
+
+    @Option(names = "--host.id", required = true, paramLabel = "ID")
+    String hostId = "";
+
+    @Option(
+            names = "--members",
+            required = true,
+            paramLabel = "ID=HOST:PORT,...",
+            description = "Raft addresses of the new cluster.")
+    String members = "";
+
+    @Option(
+            names = "--deployment",
+            required = true,
+            paramLabel = "NAME",
+            description = "A new cluster name, so that old and new nodes refuse each other.")
+    String deployment = "";
+
+    @CommandLine.Unmatched
+    List<String> settings = new ArrayList<>();
+
+    @Override
+    int run() throws IOException, KvConfigException {
+        boolean existed = Files.exists(dataDir);
+        if (existed && !entries().isEmpty()) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED, "data.dir " + dataDir + " is not empty; restore into a new directory");
+        }
+        config(1); // reports wrong settings before the long read
+        BackupFile.Summary backup = OfflineCommands.verifyBackup(this, file);
+        if (backup.deployment().equals(deployment)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "the backup comes from \"" + deployment + "\"; give the new cluster another --deployment");
+        }
+        KvConfig config = config(backup.groups());
+        Path marker = Files.createFile(Files.createDirectories(dataDir).resolve(NodeRecord.RESTORING));
+        try {
+            importGroups(config, backup);
+            NodeRecord.write(config, null);
+            Files.delete(marker);
+        } catch (IOException | RuntimeException e) {
+            undo(existed);
+            throw e;
+        }
+        print(
+                Map.of("deployment", deployment, "node", hostId, "groups", backup.groups(), "keys", backup.keys()),
+                "Restored " + backup.keys() + " keys for node " + hostId + " of " + deployment
+                        + ". Start it with: flotilla-kv --data.dir=" + dataDir);
+        return 0;
+    }
+
+    private KvConfig config(int groups) throws KvConfigException {
+        List<String> arguments = new ArrayList<>(List.of(
+                "--data.dir=" + dataDir,
+                "--host.id=" + hostId,
+                "--members=" + members,
+                "--deployment=" + deployment,
+                "--groups=" + groups));
+        arguments.addAll(settings);
+        return KvConfigReader.read(arguments);
+    }
+
+    private void importGroups(KvConfig config, BackupFile.Summary summary) throws IOException {
+        long index = summary.highestIndex() + REVISION_GAP;
+        long fingerprint = HexFormat.fromHexDigitsToLong(summary.checksum(), 0, 16);
+        try (StoppedHost host = StoppedHost.open(HostWiring.host(config));
+                InputStream in = Files.newInputStream(file);
+                BackupFile backup = new BackupFile(in);
+                ProgressBar bar = progress("restore", summary.groups())) {
+            InitialData data = new InitialData(StateMachineKind.ON_DISK, index, fingerprint, out -> {
+                try {
+                    backup.copyGroup(out, index);
+                } catch (KvStoreException e) {
+                    throw new IOException(e.getMessage(), e);
+                }
+            });
+            for (long group = 0; group < summary.groups(); group++) {
+                host.importState(HostWiring.group(config, group), data);
+                bar.step();
+            }
+            if (!backup.checksum().equals(summary.checksum())) {
+                throw new IOException(file + " was replaced during the restore");
+            }
+        } catch (KvStoreException e) {
+            throw new IOException(file + " cannot be restored: " + e.getMessage(), e);
+        }
+    }
+
+    /** A mount point has lost+found, and still counts as empty. */
+    private List<Path> entries() throws IOException {
+        try (Stream<Path> entries = Files.list(dataDir)) {
+            return entries.filter(entry -> !entry.endsWith("lost+found")).toList();
+        }
+    }
+
+    private void undo(boolean keepDirectory) throws IOException {
+        for (Path entry : keepDirectory ? entries() : List.of(dataDir)) {
+            try (Stream<Path> tree = Files.walk(entry)) {
+                for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(path);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.flotilla.example.kv.cluster;
+
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.AdminService;
+import io.flotilla.example.kv.api.Json;
+import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvQuery;
+import io.flotilla.example.kv.store.KvStoreException;
+import io.flotilla.example.kv.store.KvView;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The states of groups that this node holds for backups in progress. Thread safe. */
+public final class BackupViews {
+    private static final int MAX_VIEWS = 32;
+    private static final Duration IDLE = Duration.ofMinutes(1);
+
+    private record Held(KvView view, AtomicLong usedNs) {}
+
+    private final NodeHost host;
+    private final String self;
+    private final Executor executor;
+    private final Map<Long, Held> views = new ConcurrentHashMap<>();
+    /** Starts at random, so that an id from before a restart names no view. JSON numbers are exact up to 2^53. */
+    private final AtomicLong ids = new AtomicLong(ThreadLocalRandom.current().nextLong(1L << 52));
+
+    public BackupViews(NodeHost host, String self, Executor executor) {
+        this.host = host;
+        this.self = self;
+        this.executor = executor;
+        host.calls()
+                .register(
+                        NodeCalls.OPEN_BACKUP,
+                        request -> hold(ByteBuffer.wrap(request).getLong()));
+        host.calls()
+                .register(
+                        NodeCalls.READ_BACKUP,
+                        request -> CompletableFuture.supplyAsync(
+                                () -> page(
+                                        ByteBuffer.wrap(request).getLong(),
+                                        Arrays.copyOfRange(request, Long.BYTES, request.length)),
+                                executor));
+    }
+
+    CompletableFuture<AdminService.BackupView> open(long group) {
+        byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(group).array();
+        return host.groups()
+                .findLeader(group, NodeCalls.TIMEOUT)
+                .thenCompose(
+                        leader -> host.calls().call(leader.hostId(), NodeCalls.OPEN_BACKUP, request, NodeCalls.TIMEOUT))
+                .thenApply(answer -> Json.read(answer, AdminService.BackupView.class));
+    }
+
+    CompletableFuture<byte[]> read(String hostId, long id, byte[] after) {
+        return host.calls()
+                .call(
+                        hostId,
+                        NodeCalls.READ_BACKUP,
+                        ByteBuffer.allocate(Long.BYTES + after.length)
+                                .putLong(id)
+                                .put(after)
+                                .array(),
+                        NodeCalls.TIMEOUT);
+    }
+
+    /** The linearizable read only waits for the log; the view is taken afterwards, so that a timeout cannot leak it. */
+    private CompletableFuture<byte[]> hold(long group) {
+        return host.read(group, new KvQuery.Applied(), NodeCalls.TIMEOUT)
+                .thenApplyAsync(
+                        applied -> {
+                            if (views.size() >= MAX_VIEWS) {
+                                throw new FlotillaException.Busy(
+                                        MAX_VIEWS + " backups are in progress on " + self + "; try again in a minute");
+                            }
+                            KvView view = (KvView) requireNonNull(host.staleRead(group, new KvQuery.Freeze()));
+                            long id = ids.incrementAndGet();
+                            views.put(id, new Held(view, new AtomicLong(System.nanoTime())));
+                            return Json.bytes(new AdminService.BackupView(self, id, view.appliedIndex()));
+                        },
+                        executor);
+    }
+
+    private byte[] page(long id, byte[] after) {
+        Held held = views.get(id);
+        if (held == null) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    "the backup has expired on " + self + ", or that node has restarted; start it again",
+                    null);
+        }
+        held.usedNs.set(System.nanoTime());
+        try {
+            KvPage page = held.view.scan(KvQuery.Scan.of(new byte[0], after, Integer.MAX_VALUE));
+            if (!page.more()) {
+                views.remove(id);
+                held.view.close();
+            }
+            return page.encode();
+        } catch (KvStoreException e) {
+            throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, self + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Releases the views of abandoned backups. */
+    public void expire() {
+        views.forEach((id, held) -> {
+            if (System.nanoTime() - held.usedNs.get() > IDLE.toNanos()) {
+                views.remove(id);
+                held.view.close();
+            }
+        });
+    }
+}

@@ -1,0 +1,225 @@
+package io.flotilla.example.kv.cluster;
+
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.ReplicaRole;
+import io.flotilla.example.kv.api.AdminService;
+import io.flotilla.example.kv.api.ClusterStatus;
+import io.flotilla.example.kv.api.NodeReport;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.model.MemberRole;
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.placement.Planner;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What all nodes reported in one poll, and what follows from it for operators and clients.
+ *
+ * @param config null if none is stored
+ * @param reports all done
+ */
+record ClusterState(
+        KvConfig settings,
+        @Nullable PlacementConfig config,
+        ClusterView view,
+        Map<String, CompletableFuture<NodeReport>> reports,
+        Map<String, String> addresses) {
+    private static final long LAGGING_ENTRIES = 10_000;
+    private static final int NAMED_GROUPS = 8;
+
+    List<ClusterStatus.Group> groups() {
+        ClusterStatus.Group[] groups = new ClusterStatus.Group[settings.groups()];
+        Arrays.setAll(groups, id -> new ClusterStatus.Group(id, "", 0, 0, List.of()));
+        view.groups().stream()
+                .filter(group -> group.groupId() < groups.length)
+                .forEach(group -> groups[(int) group.groupId()] = new ClusterStatus.Group(
+                        group.groupId(),
+                        group.leader(),
+                        group.term(),
+                        group.commitIndex(),
+                        group.replicas().stream()
+                                .map(replica -> replica(group, replica))
+                                .toList()));
+        return List.of(groups);
+    }
+
+    private ClusterStatus.Replica replica(ClusterView.Group group, ClusterView.Replica replica) {
+        ReplicaRole role = replica.state();
+        String state = role != null
+                ? role.name().toLowerCase(Locale.ROOT)
+                : replica.lost() ? "lost" : isUp(replica.hostId()) ? "missing" : "down";
+        return new ClusterStatus.Replica(
+                replica.hostId(),
+                state,
+                !replica.isMoving() ? "" : replica.target() == MemberRole.LEAVING ? "leaving" : "joining",
+                role == null ? 0 : Math.max(0, group.commitIndex() - replica.appliedIndex()));
+    }
+
+    private boolean isOutdated(String id) {
+        return NodeCalls.failure(requireNonNull(reports.get(id))) instanceof FlotillaException.Unsupported;
+    }
+
+    private boolean isUp(String id) {
+        ClusterView.Host host = view.hosts().get(id);
+        return host != null && host.up();
+    }
+
+    private @Nullable NodeReport report(String id) {
+        CompletableFuture<NodeReport> report = reports.get(id);
+        return report == null || report.isCompletedExceptionally() ? null : report.join();
+    }
+
+    AdminService.Routes routes() {
+        Function<String, String> thrift = id -> {
+            NodeReport report = report(id);
+            return report == null ? "" : report.thrift();
+        };
+        return new AdminService.Routes(
+                groups().stream().map(ClusterStatus.Group::leader).map(thrift).toList(),
+                reports.keySet().stream()
+                        .map(thrift)
+                        .filter(address -> !address.isEmpty())
+                        .toList());
+    }
+
+    ClusterStatus status() {
+        List<ClusterStatus.Group> groups = groups();
+        Map<String, Integer> replicas = new HashMap<>();
+        Map<String, Integer> leaders = new HashMap<>();
+        for (ClusterStatus.Group group : groups) {
+            leaders.merge(group.leader(), 1, Integer::sum);
+            group.replicas().forEach(replica -> replicas.merge(replica.node(), 1, Integer::sum));
+        }
+        List<ClusterStatus.Node> nodes = view.hosts().keySet().stream()
+                .map(id -> node(id, replicas.getOrDefault(id, 0), leaders.getOrDefault(id, 0)))
+                .toList();
+        List<ClusterStatus.Problem> problems = new ArrayList<>();
+        // Nodes of an earlier release do not report which groups they lead.
+        if (reports.keySet().stream().noneMatch(this::isOutdated)) {
+            groupProblems(groups, problems);
+        }
+        nodes.forEach(node -> nodeProblems(node, problems));
+        problems.sort(Comparator.comparing(ClusterStatus.Problem::severity));
+        return new ClusterStatus(
+                settings.deployment(),
+                settings.hostId(),
+                groups.size(),
+                config == null ? 0 : config.version(),
+                config == null ? 0 : config.replicas(),
+                (int) view.groups().stream().filter(ClusterView.Group::isMoving).count(),
+                config == null ? 0 : Planner.plan(config, view).size(),
+                nodes,
+                problems);
+    }
+
+    private ClusterStatus.Node node(String id, int replicas, int leaders) {
+        NodeReport report = report(id);
+        PlacementConfig.Host configured = config == null ? null : config.hosts().get(id);
+        String state = !isUp(id)
+                ? (isOutdated(id) ? "outdated" : "down")
+                : configured != null && configured.leaving()
+                        ? "leaving"
+                        : report != null && report.draining() ? "draining" : "up";
+        return new ClusterStatus.Node(
+                id,
+                addresses.getOrDefault(id, ""),
+                configured != null ? configured.zone() : report != null ? report.zone() : "",
+                state,
+                replicas,
+                leaders,
+                report);
+    }
+
+    private void nodeProblems(ClusterStatus.Node node, List<ClusterStatus.Problem> problems) {
+        String id = node.id();
+        NodeReport report = node.report();
+        if (report == null) {
+
+            problems.add(
+                    isOutdated(id)
+                            ? new ClusterStatus.Problem(
+                                    "warning",
+                                    id + " runs an earlier release or is still starting, so this status is incomplete",
+                                    "finish the upgrade")
+                            : new ClusterStatus.Problem(
+                                    "error",
+                                    "node " + id + " is down or unreachable; it has " + node.replicas() + " replicas",
+                                    "start it again, with an empty data directory and --join if its disk is lost; or run: flotilla-kv remove "
+                                            + id));
+            return;
+        }
+        problems.addAll(report.warnings());
+        if (!report.notReady().isEmpty()) {
+            problems.add(new ClusterStatus.Problem(
+                    "error", "node " + id + " is not ready: " + report.notReady(), "if this lasts, read its log"));
+        }
+        if (report.draining()) {
+            problems.add(new ClusterStatus.Problem(
+                    "warning",
+                    "node " + id + " is drained and leads no group",
+                    "restart it, or run: flotilla-kv drain --undo " + id));
+        }
+    }
+
+    private void groupProblems(List<ClusterStatus.Group> groups, List<ClusterStatus.Problem> problems) {
+        describe(groups, group -> group.leader().isEmpty(), "have no leader")
+                .ifPresent(
+                        text -> problems.add(
+                                new ClusterStatus.Problem(
+                                        "error",
+                                        text,
+                                        "bring back a majority of their nodes; if those are lost, restore a backup or see: flotilla-kv repair --help")));
+        describe(groups, any(replica -> replica.state().equals("quarantined")), "have a quarantined replica")
+                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
+                        "error", text, "fix the cause in that node's log, then send it POST /raft/resume?group=N")));
+        describe(groups, any(replica -> replica.state().equals("lost")), "have lost a replica with its disk")
+                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
+                        "warning", text, "wait while it is rebuilt; the node must run with --join")));
+        describe(
+                        groups,
+                        any(replica -> replica.move().isEmpty() && replica.lag() > LAGGING_ENTRIES),
+                        "have a lagging replica")
+                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
+                        "warning", text, "check that node's disk and network; flotilla-kv status --groups names it")));
+        if (config != null
+                && view.groups().stream()
+                        .noneMatch(group -> group.groupId() == Placement.METADATA_GROUP
+                                && !group.leader().isEmpty())) {
+            problems.add(new ClusterStatus.Problem(
+                    "error",
+                    "the metadata group has no leader, so no replica can move",
+                    "bring back the nodes that are down"));
+        }
+    }
+
+    private static Predicate<ClusterStatus.Group> any(Predicate<ClusterStatus.Replica> condition) {
+        return group -> group.replicas().stream().anyMatch(condition);
+    }
+
+    private static Optional<String> describe(
+            List<ClusterStatus.Group> groups, Predicate<ClusterStatus.Group> condition, String what) {
+        List<String> ids = groups.stream()
+                .filter(condition)
+                .map(group -> Long.toString(group.id()))
+                .toList();
+        return ids.isEmpty()
+                ? Optional.empty()
+                : Optional.of(ids.size() + " of " + groups.size() + " groups " + what + ": "
+                        + String.join(", ", ids.subList(0, Math.min(NAMED_GROUPS, ids.size())))
+                        + (ids.size() > NAMED_GROUPS ? ", ..." : ""));
+    }
+}

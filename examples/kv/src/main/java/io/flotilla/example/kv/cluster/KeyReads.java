@@ -1,0 +1,92 @@
+package io.flotilla.example.kv.cluster;
+
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.KeyGroups;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvQuery;
+import io.flotilla.example.kv.store.KvValue;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Reads from the local replica of a group, or from its leader if placement has put the group elsewhere. Thread safe. */
+public final class KeyReads {
+    private final KvConfig config;
+    private final NodeHost host;
+    private final BooleanSupplier lookupsMayBlock;
+    private final Executor readers;
+
+    /** @param readers runs stale reads that may wait for the disk */
+    public KeyReads(KvConfig config, NodeHost host, BooleanSupplier lookupsMayBlock, Executor readers) {
+        this.config = config;
+        this.host = host;
+        this.lookupsMayBlock = lookupsMayBlock;
+        this.readers = readers;
+    }
+
+    public CompletableFuture<KvValue> get(byte[] key, boolean linearizable) {
+        return get(KeyGroups.groupOf(key, config.groups()), key, linearizable);
+    }
+
+    /** Reads a key from a given group. */
+    public CompletableFuture<KvValue> get(long group, byte[] key, boolean linearizable) {
+        KvQuery.Get query = new KvQuery.Get(key);
+        return read(group, query, query::encode, linearizable)
+                .thenApply(answer -> answer instanceof byte[] page
+                        ? KvPage.decode(page).items().get(0).value()
+                        : (KvValue) answer);
+    }
+
+    public CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable) {
+        return new MergedScan(
+                        scan,
+                        config.groups(),
+                        (group, part) -> read(group, part, part::encode, linearizable)
+                                .thenApplyAsync(page -> KvPage.decode((byte[]) page), readers))
+                .run();
+    }
+
+    private CompletableFuture<Object> read(long group, KvQuery query, Supplier<byte[]> encoded, boolean linearizable) {
+        Duration timeout = config.clients().timeout();
+        if (host.placement().cached() != null && !host.reads().hasActiveVoter(group)) {
+            return onLeader(group, encoded.get(), timeout);
+        }
+        long startNs = System.nanoTime();
+        // The replica may be moved away during the read.
+        return local(group, query, linearizable)
+                .exceptionallyCompose(failure ->
+                        host.placement().cached() == null || host.reads().hasActiveVoter(group)
+                                ? CompletableFuture.failedFuture(failure)
+                                : onLeader(group, encoded.get(), timeout.minusNanos(System.nanoTime() - startNs)));
+    }
+
+    private CompletableFuture<Object> local(long group, KvQuery query, boolean linearizable) {
+        try {
+            if (linearizable) {
+                return host.read(group, query, config.clients().timeout()).thenApply(Objects::requireNonNull);
+            }
+            Supplier<Object> lookup = () -> requireNonNull(host.staleRead(group, query));
+            return query instanceof KvQuery.Get && !lookupsMayBlock.getAsBoolean()
+                    ? CompletableFuture.completedFuture(lookup.get())
+                    : CompletableFuture.supplyAsync(lookup, readers);
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private CompletableFuture<Object> onLeader(long group, byte[] query, Duration timeout) {
+        if (!requireNonNull(host.placement().cached()).hosts().containsKey(config.hostId())) {
+            return CompletableFuture.failedFuture(new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED, "this node is not a member of the cluster; use another node", null));
+        }
+        return host.reads().onLeader(group, query, timeout).thenApply(Objects::requireNonNull);
+    }
+}

@@ -1,0 +1,119 @@
+package io.flotilla.example.kv.cluster;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.config.Limits;
+import io.flotilla.example.kv.api.Failure;
+import io.flotilla.example.kv.api.KeyGroups;
+import io.flotilla.example.kv.api.OpResult;
+import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.store.KvBatch;
+import io.flotilla.example.kv.store.KvCommand;
+import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvValue;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Puts, deletes, conditional writes and batches. Thread safe. */
+public final class KeyWrites {
+    /** The most that the gets of one batch return; each group with a get has an equal share. */
+    private static final int MAX_RESULT_BYTES = 8_000_000;
+
+    private final SessionWriter writer;
+    private final int groups;
+
+    public KeyWrites(SessionWriter writer, int groups) {
+        this.writer = writer;
+        this.groups = groups;
+    }
+
+    /** Completes with the revision. */
+    public CompletableFuture<Long> write(KvCommand command) {
+        return writer.propose(KeyGroups.groupOf(command.key(), groups), command).thenApply(ProposalResult::index);
+    }
+
+    public CompletableFuture<Swap> compareAndSet(byte[] key, byte @Nullable [] value, long ifRevision) {
+        return writer.proposeBatch(KeyGroups.groupOf(key, groups), KvBatch.conditional(key, value, ifRevision))
+                .thenApply(result -> result.value() == KvBatch.APPLIED
+                        ? new Swap(true, result.index())
+                        : new Swap(false, result.value()))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        Failure.unwrap(failure) instanceof FlotillaException.ResultUnavailable
+                                ? new FlotillaException.Unavailable(
+                                        Outcome.UNKNOWN,
+                                        "the condition was evaluated, but its result is lost; read the key",
+                                        failure)
+                                : failure));
+    }
+
+    /** Nothing is proposed before every group has a session, so a cluster that is being upgraded refuses the whole batch. */
+    public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops) {
+        Map<Long, List<Integer>> positions = new HashMap<>();
+        Set<Long> reading = new HashSet<>();
+        for (int i = 0; i < ops.size(); i++) {
+            long group = KeyGroups.groupOf(ops.get(i).key(), groups);
+            positions.computeIfAbsent(group, id -> new ArrayList<>()).add(i);
+            if (ops.get(i).kind() == KvBatch.Kind.GET) {
+                reading.add(group);
+            }
+        }
+        int share = Math.min(Limits.MAX_PAYLOAD_BYTES, MAX_RESULT_BYTES / Math.max(1, reading.size()));
+        OpResult[] results = new OpResult[ops.size()];
+        return NodeCalls.all(positions.keySet().stream().map(writer::session).toList())
+                .thenCompose(all -> NodeCalls.all(positions.entrySet().stream()
+                        .map(part -> run(
+                                        part.getKey(),
+                                        new KvBatch(
+                                                part.getValue().stream()
+                                                        .map(ops::get)
+                                                        .toList(),
+                                                KvBatch.ANY_REVISION,
+                                                share))
+                                .thenAccept(own -> {
+                                    for (int i = 0; i < own.size(); i++) {
+                                        results[part.getValue().get(i)] = own.get(i);
+                                    }
+                                }))
+                        .toList()))
+                .thenApply(all -> List.of(results));
+    }
+
+    private CompletableFuture<List<OpResult>> run(long group, KvBatch batch) {
+        return writer.proposeBatch(group, batch)
+                .thenApply(result -> {
+                    if (result.value() == KvBatch.RESULT_TOO_LARGE) {
+                        throw new FlotillaException.PayloadTooBig("the values read from group " + group + " exceed "
+                                + batch.maxResultBytes() + " bytes; get fewer keys at a time");
+                    }
+                    byte[] data = result.data();
+                    Iterator<KvPage.Item> found = (data == null
+                                    ? List.<KvPage.Item>of()
+                                    : KvPage.decode(data).items())
+                            .iterator();
+                    OpResult written = new OpResult(new KvValue(null, result.index()), null);
+                    List<OpResult> results = new ArrayList<>();
+                    batch.ops()
+                            .forEach(op -> results.add(
+                                    op.kind() == KvBatch.Kind.GET
+                                            ? new OpResult(found.next().value(), null)
+                                            : written));
+                    return results;
+                })
+                .exceptionally(thrown -> batch.ops().stream()
+                        .map(op -> failed(
+                                op.kind() == KvBatch.Kind.GET ? Failure.ofRead(thrown) : Failure.ofWrite(thrown)))
+                        .toList());
+    }
+
+    private static OpResult failed(Failure failure) {
+        return new OpResult(KvValue.ABSENT, failure.outcome() == Outcome.APPLIED ? null : failure);
+    }
+}

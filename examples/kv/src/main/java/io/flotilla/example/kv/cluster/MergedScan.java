@@ -1,0 +1,91 @@
+package io.flotilla.example.kv.cluster;
+
+import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvQuery;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+
+/**
+ * One page of a scan over all groups. It reads a few groups at a time and keeps only the first keys, so its memory does
+ * not depend on the number of groups or keys.
+ */
+final class MergedScan {
+    private static final int PARALLEL_GROUPS = 8;
+    private static final int MAX_PAGE_BYTES = 2_000_000;
+
+    private final KvQuery.Scan scan;
+    private final int groups;
+    private final BiFunction<Long, KvQuery.Scan, CompletableFuture<KvPage>> reader;
+    private final CompletableFuture<KvPage> result = new CompletableFuture<>();
+    private final TreeMap<byte[], KvPage.Item> items = new TreeMap<>(Arrays::compareUnsigned);
+    /** Every key below this that the groups read so far have is in {@link #items}. */
+    private byte[] before;
+
+    private boolean more;
+    private long bytes;
+    private long started;
+    private int finished;
+
+    MergedScan(KvQuery.Scan scan, int groups, BiFunction<Long, KvQuery.Scan, CompletableFuture<KvPage>> reader) {
+        this.scan = scan;
+        this.groups = groups;
+        this.reader = reader;
+        this.before = scan.before();
+    }
+
+    CompletableFuture<KvPage> run() {
+        for (int i = 0; i < PARALLEL_GROUPS; i++) {
+            readNext();
+        }
+        return result;
+    }
+
+    private void readNext() {
+        long group;
+        KvQuery.Scan part;
+        synchronized (this) {
+            group = started++;
+            part = new KvQuery.Scan(scan.prefix(), scan.after(), before, scan.limit());
+        }
+        if (group < groups && !result.isDone()) {
+            var unused = reader.apply(group, part)
+                    .thenAccept(page -> {
+                        merge(page);
+                        readNext();
+                    })
+                    .exceptionally(failure -> {
+                        result.completeExceptionally(failure);
+                        return null;
+                    });
+        }
+    }
+
+    private synchronized void merge(KvPage page) {
+        for (KvPage.Item item : page.items()) {
+            items.put(item.key(), item);
+            bytes += item.bytes();
+        }
+        if (page.more()) {
+            cutAt(Arrays.copyOf(page.lastKey(), page.lastKey().length + 1));
+        }
+        while (!items.isEmpty()
+                && (items.size() > scan.limit()
+                        || bytes > MAX_PAGE_BYTES
+                        || Arrays.compareUnsigned(items.lastKey(), before) >= 0)) {
+            KvPage.Item dropped = items.pollLastEntry().getValue();
+            bytes -= dropped.bytes();
+            cutAt(dropped.key());
+        }
+        if (++finished == groups) {
+            result.complete(new KvPage(List.copyOf(items.values()), more));
+        }
+    }
+
+    private void cutAt(byte[] key) {
+        more = true;
+        before = Arrays.compareUnsigned(key, before) < 0 ? key : before;
+    }
+}

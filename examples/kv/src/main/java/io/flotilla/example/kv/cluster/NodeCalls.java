@@ -1,0 +1,56 @@
+package io.flotilla.example.kv.cluster;
+
+import io.flotilla.NodeHost;
+import io.flotilla.example.kv.api.Failure;
+import io.flotilla.example.kv.api.Json;
+import io.flotilla.example.kv.api.NodeReport;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The requests that nodes send each other over the Raft connections. */
+final class NodeCalls {
+    /** Answer: a {@link NodeReport} as JSON. */
+    static final String REPORT = "kv.report";
+    /** Makes the node bootstrap the metadata group. */
+    static final String BOOTSTRAP = "kv.bootstrap";
+    /** Makes the node read the configuration. */
+    static final String REFRESH = "kv.refresh";
+    /** Request: one byte, 1 to undo. Answer: the groups that it still leads, as JSON. */
+    static final String DRAIN = "kv.drain";
+    /** Request: the group. Answer: a view as JSON. */
+    static final String OPEN_BACKUP = "kv.backup.open";
+    /** Request: the id of the view, then the last key read. Answer: a page. */
+    static final String READ_BACKUP = "kv.backup.read";
+
+    static final Duration TIMEOUT = Duration.ofSeconds(5);
+    /** For status requests, which report a slow node as down. */
+    static final Duration POLL_TIMEOUT = Duration.ofSeconds(2);
+
+    private NodeCalls() {}
+
+    /** Asks each node for its report. Completes when all have answered or failed. */
+    static CompletableFuture<Map<String, CompletableFuture<NodeReport>>> reports(
+            NodeHost host, Collection<String> nodes) {
+        Map<String, CompletableFuture<NodeReport>> reports = new TreeMap<>();
+        nodes.forEach(node -> reports.put(
+                node,
+                host.calls()
+                        .call(node, REPORT, new byte[0], POLL_TIMEOUT)
+                        .thenApply(bytes -> Json.read(bytes, NodeReport.class))));
+        return all(reports.values()).handle((all, failure) -> reports);
+    }
+
+    static CompletableFuture<Void> all(Collection<? extends CompletableFuture<?>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** The failure of a future that is done, unwrapped; null if it succeeded. */
+    static @Nullable Throwable failure(CompletableFuture<?> done) {
+        return done.handle((value, thrown) -> thrown == null ? null : Failure.unwrap(thrown))
+                .join();
+    }
+}

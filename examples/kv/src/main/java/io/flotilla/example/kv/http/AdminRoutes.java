@@ -1,0 +1,161 @@
+package io.flotilla.example.kv.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.JsonElement;
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.ConfigDocument;
+import io.flotilla.example.kv.api.Failure;
+import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.Role;
+import io.flotilla.example.kv.api.StrictJson;
+import io.flotilla.placement.Move;
+import io.flotilla.placement.Placement;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** The cluster's configuration, status and metrics, and the actions of operators. */
+final class AdminRoutes {
+    private static final int MAX_LISTED_MOVES = 10_000;
+
+    private final KvService service;
+
+    AdminRoutes(KvService service) {
+        this.service = service;
+    }
+
+    List<Route> routes() {
+        return List.of(
+                new Route(
+                        "GET",
+                        "/raft/config",
+                        Role.READ,
+                        request ->
+                                service.admin().config().thenApply(config -> Answer.ok(ConfigDocument.fields(config)))),
+                new Route("PUT", "/raft/config", Role.ADMIN, this::configure),
+                new Route(
+                        "GET",
+                        "/raft/status",
+                        Role.READ,
+                        request -> service.admin().status().thenApply(Answer::ok)),
+                new Route(
+                        "GET",
+                        "/raft/groups",
+                        Role.READ,
+                        request -> service.admin().groupStates().thenApply(Answer::ok)),
+                new Route(
+                        "GET",
+                        "/raft/whoami",
+                        Role.READ,
+                        request -> CompletableFuture.completedFuture(Answer.ok(Map.of(
+                                "name",
+                                request.sender().caller().name(),
+                                "role",
+                                request.sender().caller().role().word())))),
+                Route.immediate(
+                        "/raft/seed", Role.READ, () -> Answer.ok(service.admin().seed())),
+                new Route("POST", "/raft/drain", Role.ADMIN, this::drain),
+                new Route("POST", "/raft/transfer", Role.ADMIN, this::transfer),
+                new Route("POST", "/raft/check", Role.ADMIN, this::check),
+                new Route("GET", "/raft/backup", Role.ADMIN, this::readBackup),
+                new Route(
+                        "POST",
+                        "/raft/backup",
+                        Role.ADMIN,
+                        request -> service.admin()
+                                .openBackup(request.parameters().only("group").number("group"))
+                                .thenApply(Answer::ok)),
+                new Route(
+                        "GET",
+                        "/metrics",
+                        Role.READ,
+                        request -> service.admin()
+                                .metrics()
+                                .thenApply(text -> Answer.content(
+                                        "text/plain; version=0.0.4; charset=utf-8", text.getBytes(UTF_8)))));
+    }
+
+    private CompletableFuture<Answer> configure(Request request) throws BadRequestException {
+        boolean dryRun = request.queryParameters().only("dryRun").isTrue("dryRun");
+        JsonElement document = StrictJson.parse(request.body());
+        return service.admin()
+                .config()
+                .exceptionally(failure -> {
+                    Throwable cause = Failure.unwrap(failure);
+                    throw new FlotillaException.Unavailable(
+                            Outcome.NOT_APPLIED, "the configuration cannot be read: " + cause.getMessage(), cause);
+                })
+                .thenCompose(current -> service.admin().configure(ConfigDocument.parse(document, current), dryRun))
+                .thenApply(plan -> {
+                    List<Move> moves = plan.moves().stream()
+                            .filter(move -> move.groupId() != Placement.METADATA_GROUP)
+                            .toList();
+                    Map<String, Object> result = new LinkedHashMap<>();
+                    result.put("config", ConfigDocument.fields(plan.config()));
+                    result.put(
+                            "moves",
+                            moves.stream()
+                                    .limit(MAX_LISTED_MOVES)
+                                    .map(move -> new PlannedMove(
+                                            move.groupId(),
+                                            move.reason().name().toLowerCase(Locale.ROOT),
+                                            move.from(),
+                                            move.to()))
+                                    .toList());
+                    return Answer.ok(result, moves.size() + " moves planned" + (dryRun ? "; nothing was changed" : ""));
+                });
+    }
+
+    /** A move in the answer to a new configuration. */
+    record PlannedMove(long group, String reason, List<String> from, List<String> to) {}
+
+    private CompletableFuture<Answer> drain(Request request) throws BadRequestException {
+        Parameters parameters = request.parameters().only("host", "undo");
+        return service.admin()
+                .drain(parameters.text("host"), parameters.isTrue("undo"))
+                .thenApply(led -> led.isEmpty()
+                        ? Answer.DONE
+                        : Answer.accepted(
+                                "still leads " + led.size() + " groups",
+                                "no other voter could take over; check that the other nodes are up"));
+    }
+
+    private CompletableFuture<Answer> transfer(Request request) throws BadRequestException {
+        Parameters parameters = request.parameters().only("group", "host");
+        return service.admin()
+                .transfer(parameters.number("group"), parameters.text("host"))
+                .thenApply(nothing -> Answer.DONE);
+    }
+
+    private CompletableFuture<Answer> check(Request request) throws BadRequestException {
+        return service.admin()
+                .check(request.parameters().only("group").number("group"))
+                .thenApply(report -> Answer.ok(new Check(
+                        report.groupId(),
+                        report.index(),
+                        report.isConsistent(),
+                        report.divergent(),
+                        report.hashes(),
+                        report.failures())));
+    }
+
+    /** The result of a consistency check. */
+    record Check(
+            long group,
+            long index,
+            boolean consistent,
+            List<String> divergent,
+            Map<String, String> hashes,
+            Map<String, String> failures) {}
+
+    private CompletableFuture<Answer> readBackup(Request request) throws BadRequestException {
+        Parameters parameters = request.parameters().only("host", "id", "after");
+        return service.admin()
+                .readBackup(parameters.text("host"), parameters.number("id"), parameters.orEmpty("after"))
+                .thenApply(Answer::raw);
+    }
+}

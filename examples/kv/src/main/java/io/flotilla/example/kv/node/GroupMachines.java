@@ -1,0 +1,59 @@
+package io.flotilla.example.kv.node;
+
+import io.flotilla.ReplicaResolver;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.store.KvStateMachine;
+import io.flotilla.example.kv.store.KvStore;
+import io.flotilla.example.kv.store.KvStoreException;
+import io.flotilla.statemachine.StateMachineFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates and deletes the state machines of this node's replicas. The store is opened at first use, which is after the
+ * host has locked the data directory. Thread safe.
+ */
+public final class GroupMachines implements ReplicaResolver, AutoCloseable {
+    private final KvConfig config;
+    private @Nullable KvStore store;
+
+    public GroupMachines(KvConfig config) {
+        this.config = config;
+    }
+
+    public synchronized KvStore store() throws KvStoreException {
+        if (store == null) {
+            store = KvStore.open(config.stateDir(), config.identity());
+        }
+        return store;
+    }
+
+    static StateMachineFactory factory(KvStore store) {
+        return StateMachineFactory.onDisk((groupId, replicaId) -> new KvStateMachine(store, groupId));
+    }
+
+    /** A new replica starts empty, even if the deletion of its predecessor has failed. */
+    @Override
+    public @Nullable StateMachineFactory factory(long groupId) {
+        if (groupId < 0 || groupId >= config.groups()) {
+            return null;
+        }
+        try {
+            store().forget(groupId);
+            return factory(store());
+        } catch (KvStoreException e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void deleteState(long groupId, long replicaId) throws KvStoreException {
+        store().forget(groupId);
+    }
+
+    @Override
+    public synchronized void close() throws KvStoreException {
+        if (store != null) {
+            store.close();
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.flotilla.example.kv.node;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.cluster.BackupViews;
+import io.flotilla.example.kv.cluster.ClusterAdmin;
+import io.flotilla.example.kv.cluster.ClusterConfig;
+import io.flotilla.example.kv.cluster.KeyReads;
+import io.flotilla.example.kv.cluster.KeyWrites;
+import io.flotilla.example.kv.cluster.KvMetrics;
+import io.flotilla.example.kv.cluster.LocalNode;
+import io.flotilla.example.kv.cluster.PlacedMembers;
+import io.flotilla.example.kv.cluster.SessionWriter;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.members.AddressBook;
+import io.flotilla.example.kv.members.MemberChanges;
+import io.flotilla.example.kv.security.AccessControl;
+import io.flotilla.example.kv.store.KvStore;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Assembles what a node runs on its host, and owns the threads for that. */
+public final class NodeParts implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeParts.class);
+    private static final int QUEUE = 4096;
+    private static final long UPKEEP_MS = 500;
+
+    final ExecutorService adminPool = pool("kv-admin", 2);
+    final AddressBook book;
+    final MemberChanges members;
+    final ClusterConfig cluster;
+    final PlacedMembers placed;
+    final KeyReads reads;
+    final KeyWrites writes;
+    final ClusterAdmin admin;
+    final GroupReplicas replicas;
+    final Readiness readiness;
+
+    private final KvConfig config;
+    private final NodeHost host;
+    private final AccessControl access;
+    private final ExecutorService readers;
+
+    private final BackupViews backups;
+    private final LocalNode local;
+    private final @Nullable Joining joining;
+    private final ScheduledExecutorService upkeep =
+            Executors.newScheduledThreadPool(2, new DefaultThreadFactory("kv-upkeep", true));
+
+    /** @param joins whether the node has yet to ask for its membership */
+    public NodeParts(
+            KvConfig config, NodeHost host, KvStore store, KvMetrics metrics, AccessControl access, boolean joins)
+            throws IOException {
+        this.config = config;
+        this.host = host;
+        this.access = access;
+        readers = pool("kv-reader", config.threads());
+        SessionWriter writer = new SessionWriter(host, config.clients().timeout());
+        book = new AddressBook(host, HostWiring.addresses(config));
+        members = new MemberChanges(host, config.hostId(), config.groups(), book, adminPool);
+        cluster = new ClusterConfig(config, host, members, writer, adminPool);
+        placed = new PlacedMembers(host, cluster, book, adminPool);
+        reads = new KeyReads(config, host, store::lookupMayBlock, readers);
+        writes = new KeyWrites(writer, config.groups());
+        backups = new BackupViews(host, config.hostId(), readers);
+        admin = new ClusterAdmin(config, host, cluster, backups, metrics, adminPool);
+        replicas = new GroupReplicas(config, host, store);
+        joining = joins ? new Joining(config, host.info().storeIncarnation()) : null;
+        readiness = new Readiness(config, host, reads, replicas, joining);
+        local = new LocalNode(config, host, store, metrics, access, readiness::reason);
+    }
+
+    public KvService service() {
+        return new HostKvService(host, this);
+    }
+
+    /** Starts the replicas and the background work. Blocks. {@code thriftPort} may be {@link KvConfig#NO_PORT}. */
+    public void start(int thriftPort) throws IOException {
+        if (thriftPort != KvConfig.NO_PORT) {
+            local.servesThrift(thriftPort);
+        }
+        local.start(adminPool);
+        local.warnings().forEach(warning -> LOG.warn("{}; {}", warning.message(), warning.remedy()));
+        replicas.start();
+        readiness.start();
+        if (joining != null) {
+            joining.start();
+        }
+        repeat(access::reload);
+        repeat(backups::expire);
+        repeat(cluster::reconcile);
+        if (config.cluster().expect() > 0) {
+            repeat(new AddressRefresh(config, host, book));
+        }
+    }
+
+    private void repeat(Runnable task) {
+        var unused = upkeep.scheduleWithFixedDelay(
+                () -> {
+                    try {
+                        task.run();
+                    } catch (RuntimeException e) {
+                        LOG.debug("will retry: {}", e.toString());
+                    }
+                },
+                0,
+                UPKEEP_MS,
+                TimeUnit.MILLISECONDS);
+    }
+
+    private static ExecutorService pool(String name, int threads) {
+        return new ThreadPoolExecutor(
+                threads,
+                threads,
+                0,
+                TimeUnit.MILLISECONDS,
+                new ArrayBlockingQueue<>(QUEUE),
+                new DefaultThreadFactory(name, true),
+                (task, pool) -> {
+                    throw pool.isShutdown()
+                            ? new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the node is stopping")
+                            : new FlotillaException.Busy(QUEUE + " requests are already queued; try again");
+                });
+    }
+
+    @Override
+    public void close() {
+        if (joining != null) {
+            joining.close();
+        }
+        readiness.close();
+        List.of(upkeep, adminPool, readers).forEach(ExecutorService::shutdownNow);
+    }
+}

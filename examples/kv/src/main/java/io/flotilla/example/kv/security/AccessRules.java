@@ -1,0 +1,68 @@
+package io.flotilla.example.kv.security;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.example.kv.api.Caller;
+import io.flotilla.example.kv.api.Role;
+import io.flotilla.example.kv.config.TextFile;
+import io.flotilla.example.kv.store.Sha256;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The contents of an auth file: lines of {@code ROLE token NAME SECRET} or {@code ROLE cert COMMON_NAME}. A secret may
+ * be given as {@code sha256:HEX}.
+ *
+ * @param byTokenHash keyed by hash, so that the time of a lookup says nothing about a secret
+ */
+record AccessRules(Map<String, Caller> byTokenHash, Map<String, Caller> byCommonName) {
+    private static final int MIN_SECRET_LENGTH = 16;
+    private static final Pattern RULE =
+            Pattern.compile("(read|write|admin)\\s+(?:token\\s+(\\S+)\\s+([!-~]+)|cert\\s+(.+))");
+
+    /** Errors name the line but never quote it, because it may hold a secret. */
+    static AccessRules read(Path file) throws IOException {
+        AccessRules rules = new AccessRules(new HashMap<>(), new HashMap<>());
+        List<String> lines = TextFile.read(file).lines().map(String::strip).toList();
+        for (int i = 0; i < lines.size(); i++) {
+            String problem =
+                    lines.get(i).isEmpty() || lines.get(i).startsWith("#") ? "" : rules.add(RULE.matcher(lines.get(i)));
+            if (!problem.isEmpty()) {
+                throw new IOException("line " + (i + 1) + " of auth.file " + file + " " + problem);
+            }
+        }
+        return rules;
+    }
+
+    private String add(Matcher rule) {
+        if (!rule.matches()) {
+            return "must be \"ROLE token NAME SECRET\" or \"ROLE cert NAME\", with the role read, write or admin";
+        }
+        Role role = Role.valueOf(rule.group(1).toUpperCase(Locale.ROOT));
+        String secret = rule.group(3);
+        if (secret == null) {
+            return byCommonName.put(rule.group(4), new Caller("cert:" + rule.group(4), role)) == null
+                    ? ""
+                    : "repeats a certificate name";
+        }
+        boolean hashed = secret.startsWith("sha256:");
+        if (hashed ? !secret.matches("sha256:[0-9a-f]{64}") : secret.length() < MIN_SECRET_LENGTH) {
+            return "needs a secret of at least " + MIN_SECRET_LENGTH
+                    + " characters, or sha256: and 64 lower-case hex digits";
+        }
+        return byTokenHash.put(hashed ? secret : hash(secret), new Caller("token:" + rule.group(2), role)) == null
+                ? ""
+                : "repeats a secret";
+    }
+
+    static String hash(String secret) {
+        return "sha256:" + HexFormat.of().formatHex(Sha256.create().digest(secret.getBytes(UTF_8)));
+    }
+}

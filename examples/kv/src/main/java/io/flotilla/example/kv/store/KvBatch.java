@@ -1,0 +1,99 @@
+package io.flotilla.example.kv.store;
+
+import io.flotilla.FlotillaException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A command with several operations of one group, which are applied atomically and in order. Only nodes that support
+ * sessions understand it, so it is only proposed through a session. Big-endian:
+ *
+ * <pre>
+ *   command    u8 version, u8 type 3, i64 ifRevision, i32 maxResultBytes, then operations up to the end
+ *   operation  u8 kind (0 put, 1 delete, 2 get), u16 key length, key, i32 value length, value
+ * </pre>
+ *
+ * @param ifRevision the revision that the first operation's key must have: 0 for absent, or {@link #ANY_REVISION}
+ * @param maxResultBytes the limit on the encoded results of the gets; above it, nothing is applied
+ */
+public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
+    /** In place of a revision: the batch is unconditional. */
+    public static final long ANY_REVISION = -1;
+    /** Result value: the batch was applied. The data is a {@link KvPage} with one item per get. */
+    public static final long APPLIED = -1;
+    /** Result value: the gets exceed {@code maxResultBytes}. A value of 0 or more is the revision that did not match. */
+    public static final long RESULT_TOO_LARGE = -2;
+
+    private static final byte VERSION = 1;
+    private static final byte TYPE = 3;
+    private static final int HEADER_BYTES = 14;
+    private static final int OP_BYTES = 7;
+
+    /** The kinds of operation. Their order is part of the log format. */
+    public enum Kind {
+        PUT,
+        DELETE,
+        GET
+    }
+
+    /** One operation. {@code value} is empty unless it is a put. */
+    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    public record Op(Kind kind, byte[] key, byte[] value) {
+        public Op {
+            KvCommand.checkKey(key);
+        }
+
+        public Op(Kind kind, byte[] key) {
+            this(kind, key, new byte[0]);
+        }
+    }
+
+    /** Returns a conditional put, or a conditional delete if {@code value} is null. */
+    public static KvBatch conditional(byte[] key, byte @Nullable [] value, long ifRevision) {
+        return new KvBatch(
+                List.of(value == null ? new Op(Kind.DELETE, key) : new Op(Kind.PUT, key, value)), ifRevision, 0);
+    }
+
+    /** Returns the bytes to propose. */
+    @SuppressWarnings("EnumOrdinal") // see Kind
+    public byte[] encode() {
+        int length = HEADER_BYTES;
+        for (Op op : ops) {
+            length += OP_BYTES + op.key.length + op.value.length;
+        }
+        ByteBuffer out = ByteBuffer.allocate(length)
+                .put(VERSION)
+                .put(TYPE)
+                .putLong(ifRevision)
+                .putInt(maxResultBytes);
+        for (Op op : ops) {
+            out.put((byte) op.kind.ordinal()).putChar((char) op.key.length).put(op.key);
+            out.putInt(op.value.length).put(op.value);
+        }
+        return out.array();
+    }
+
+    static boolean isBatch(DirectBuffer buffer, int offset, int length) {
+        return length > HEADER_BYTES && buffer.getByte(offset) == VERSION && buffer.getByte(offset + 1) == TYPE;
+    }
+
+    static KvBatch decode(byte[] bytes) throws KvStoreException {
+        try {
+            ByteBuffer in = ByteBuffer.wrap(bytes).position(2);
+            long ifRevision = in.getLong();
+            int maxResultBytes = in.getInt();
+            Kind[] kinds = Kind.values();
+            List<Op> ops = new ArrayList<>();
+            while (in.hasRemaining()) {
+                ops.add(new Op(kinds[in.get()], KvPage.take(in, in.getChar()), KvPage.take(in, in.getInt())));
+            }
+            return new KvBatch(ops, ifRevision, maxResultBytes);
+        } catch (BufferUnderflowException | IndexOutOfBoundsException | FlotillaException e) {
+            throw new KvStoreException("the log holds a malformed key-value batch of " + bytes.length + " bytes", e);
+        }
+    }
+}

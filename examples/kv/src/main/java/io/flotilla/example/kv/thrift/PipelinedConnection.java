@@ -1,0 +1,123 @@
+package io.flotilla.example.kv.thrift;
+
+import io.flotilla.example.kv.server.SenderWatch;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+
+/**
+ * A client that has called {@code pipeline}: its calls run concurrently, and replies that are ready together share one
+ * flush. Reading pauses while it has too many calls open, or all clients together use too much memory. Owned by the
+ * connection's event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // a write or close that fails ends the connection
+final class PipelinedConnection extends ChannelInboundHandlerAdapter {
+    private static final int MAX_OPEN_CALLS = 1024;
+    private static final int CALL_BYTES = 1024;
+    /** A read reserves the largest value, because the size of its reply is not known in advance. */
+    private static final int READ_BYTES = 1 << 20;
+
+    private final Calls calls;
+    private final SenderWatch watch;
+    private final Reply first;
+    /** Calls whose reply has not been written out, and those of them whose reply is waiting for the socket. */
+    private int open;
+
+    private int writing;
+    private boolean flushing;
+    private boolean ending;
+
+    PipelinedConnection(Calls calls, SenderWatch watch, Reply first) {
+        this.calls = calls;
+        this.watch = watch;
+        this.first = first;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        open = 1;
+        write(ctx, first, 0);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        if (!(message instanceof byte[] frame)) {
+            end(ctx); // the start of the next frame is unknown
+            return;
+        }
+        if (FrameDecoder.isOneway(frame)) {
+            return;
+        }
+        int weight = CALL_BYTES + 3 * frame.length + (FrameDecoder.isPlainWrite(frame) ? 0 : READ_BYTES);
+        calls.pipelineBudget().addAndGet(-weight);
+        open++;
+        update(ctx);
+        calls.answer(frame, calls.access().identify(null, ctx.channel())).thenAccept(reply -> {
+            if (ctx.executor().inEventLoop()) {
+                write(ctx, reply, weight);
+            } else {
+                ctx.executor().execute(() -> write(ctx, reply, weight));
+            }
+        });
+    }
+
+    private void write(ChannelHandlerContext ctx, Reply reply, int weight) {
+        ending |= reply.last();
+        if (writing++ == 0) {
+            watch.writing();
+        }
+        ctx.write(reply.frame()).addListener(done -> {
+            calls.pipelineBudget().addAndGet(weight);
+            open--;
+            if (--writing > 0) {
+                watch.writing();
+            }
+            ending |= !done.isSuccess();
+            update(ctx);
+        });
+        if (!flushing) {
+            flushing = true;
+            ctx.executor().execute(() -> {
+                flushing = false;
+                ctx.flush();
+            });
+        }
+    }
+
+    private void update(ChannelHandlerContext ctx) {
+        ending |= watch.endsWithNextAnswer();
+        if (open == 0 && ending) {
+            ctx.close();
+            return;
+        }
+        if (open == 0) {
+            watch.idle();
+        } else if (writing == 0) {
+            watch.serving();
+        }
+        ctx.channel()
+                .config()
+                .setAutoRead(!ending
+                        && (open == 0
+                                || (open < MAX_OPEN_CALLS
+                                        && calls.pipelineBudget().get() > 0)));
+    }
+
+    private void end(ChannelHandlerContext ctx) {
+        ending = true;
+        update(ctx);
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // a marker
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event == SenderWatch.TOO_SLOW || event instanceof ChannelInputShutdownEvent) {
+            end(ctx);
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        ctx.close();
+    }
+}

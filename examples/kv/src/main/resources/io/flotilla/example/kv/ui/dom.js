@@ -1,0 +1,49 @@
+// Requests and elements. Text always goes into text nodes, so stored markup is never interpreted.
+
+export const byId = id => document.getElementById(id);
+
+export function element(tag, properties, ...children) {
+  const node = Object.assign(document.createElement(tag), properties);
+  node.append(...children);
+  return node;
+}
+
+export const row = (...cells) =>
+  element('tr', {}, ...cells.map(cell => cell instanceof HTMLTableCellElement ? cell : element('td', {}, cell)));
+
+export function notify(text) {
+  byId('notice').textContent = text;
+  byId('notice').hidden = !text;
+}
+
+/** Returns the result of a request, or throws an error with its HTTP status. */
+export async function call(method, path, parameters = {}) {
+  const token = sessionStorage.getItem('token');
+  const response = await fetch(`${path}?${new URLSearchParams(parameters)}`, {
+    method,
+    headers: token ? { Authorization: `Bearer ${token}` } : {},
+    signal: AbortSignal.timeout(20000),
+  });
+  const body = await response.json();
+  if (!response.ok) throw Object.assign(new Error(body.msg), { status: response.status });
+  return body.result;
+}
+
+/** A button that asks for confirmation, runs an admin action and reports its result. */
+export function action(label, question, path, parameters) {
+  const onclick = () => {
+    if (!confirm(`${question}?`)) return;
+    call('POST', path, parameters).then(
+      result => notify(`${question}: ${result}`),
+      error => notify(`${question} failed: ${error.message}`));
+  };
+  return element('button', { onclick, title: question }, label);
+}
+
+/** Replaces the children only if the data has changed, so that focus and clicks survive a refresh. */
+export function update(parent, data, build) {
+  const key = JSON.stringify(data);
+  if (parent.shown === key) return;
+  parent.shown = key;
+  parent.replaceChildren(...build());
+}

@@ -1,0 +1,135 @@
+package io.flotilla.example.kv;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import java.net.URLEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+/** The shipped dashboard and alerts against a real Prometheus, and the console in Chromium. Each is skipped without its program. */
+class MonitoringTest extends NodesTestBase {
+    private static final Path FILES = Path.of(System.getProperty("project.basedir", "."), "src/dist/monitoring")
+            .toAbsolutePath();
+
+    private static void require(String program) {
+        assumeTrue(
+                Arrays.stream(System.getenv().getOrDefault("PATH", "").split(":", -1))
+                        .anyMatch(place -> Files.isExecutable(Path.of(place, program))),
+                program + " is not installed");
+    }
+
+    private String run(String input, String... command) throws Exception {
+        Path out = directory.resolve("out");
+        Path err = directory.resolve("err");
+        Process process = new ProcessBuilder(command)
+                .redirectInput(Files.writeString(directory.resolve("in"), input).toFile())
+                .redirectOutput(out.toFile())
+                .redirectError(err.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(TestNodes.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+        assertThat(process.exitValue())
+                .as(Files.readString(out) + Files.readString(err))
+                .isZero();
+        return Files.readString(out);
+    }
+
+    @Test
+    void prometheusScrapesANodeAndEveryQueryHasData() throws Exception {
+        require("prometheus");
+        nodes.start(nodes.members(1), 1);
+        String metrics = nodes.request(1, "GET", "/metrics", "").body();
+        run(metrics, "promtool", "check", "metrics");
+        run("", "promtool", "check", "rules", FILES.resolve("alerts.yml").toString());
+        assertThat(Pattern.compile("flotilla_[a-z_]+")
+                        .matcher(Files.readString(FILES.resolve("alerts.yml")))
+                        .results()
+                        .map(MatchResult::group))
+                .isNotEmpty()
+                .allMatch(name -> metrics.contains("\n" + name + "{"));
+        Path config = Files.writeString(
+                directory.resolve("prometheus.yml"),
+                "{global: {scrape_interval: 1s}, scrape_configs: [{job_name: flotilla-kv, static_configs: [{targets: ['"
+                        + nodes.http(1) + "']}]}]}");
+        Process prometheus = new ProcessBuilder(
+                        "prometheus",
+                        "--config.file=" + config,
+                        "--storage.tsdb.path=" + directory.resolve("tsdb"),
+                        "--web.listen-address=" + nodes.http(8))
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("prometheus.log").toFile())
+                .start();
+        try {
+            for (JsonElement panel : JsonParser.parseString(Files.readString(FILES.resolve("dashboard.json")))
+                    .getAsJsonObject()
+                    .getAsJsonArray("panels")) {
+                String query = panel.getAsJsonObject()
+                        .getAsJsonArray("targets")
+                        .get(0)
+                        .getAsJsonObject()
+                        .get("expr")
+                        .getAsString()
+                        .replace("$instance", ".+")
+                        .replace("$__rate_interval", "1m");
+                Awaitility.await(query)
+                        .atMost(TestNodes.TIMEOUT)
+                        .ignoreExceptions()
+                        .untilAsserted(() -> {
+                            nodes.fill(1, 5);
+                            assertThat(nodes.send(8, "GET", "/api/v1/query?query=" + URLEncoder.encode(query, UTF_8)))
+                                    .containsPattern(",\"[0-9]");
+                        });
+            }
+        } finally {
+            prometheus.destroyForcibly().waitFor();
+        }
+    }
+
+    @Test
+    void consoleShowsTheClusterAndStoredMarkupAsText() throws Exception {
+        require("chromium");
+        nodes.start(nodes.members(1) + " --groups=25", 1);
+        nodes.succeeds(1, "put", "<b>key</b>", "<img src=x onerror=alert(1)>");
+        List<String> command = new ArrayList<>(List.of(
+                "chromium",
+                "--headless",
+                "--disable-gpu",
+                "--disable-quic",
+                "--no-first-run",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-sync",
+                "--user-data-dir=" + directory.resolve("browser"),
+                "--virtual-time-budget=4000",
+                "--dump-dom",
+                "http://" + nodes.http(1) + "/ui/"));
+        if ("root".equals(System.getProperty("user.name"))) {
+            command.add(1, "--no-sandbox");
+        }
+        assertThat(run("", command.toArray(String[]::new)))
+                .contains(
+                        ">healthy<",
+                        "1–10 of 25",
+                        "&lt;b&gt;key&lt;/b&gt;",
+                        "&lt;img src=x",
+                        "class=\"uplot",
+                        ">Drain<")
+                .doesNotContain("<img");
+    }
+}

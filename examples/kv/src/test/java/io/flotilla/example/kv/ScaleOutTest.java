@@ -1,0 +1,128 @@
+package io.flotilla.example.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.Gson;
+import io.flotilla.example.kv.api.ClusterStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+/** Seeds, placement and the configuration, with whole nodes. */
+class ScaleOutTest extends NodesTestBase {
+    private void awaitReplicas(int asked, Integer... counts) {
+        TestNodes.await(() -> {
+            ClusterStatus status = nodes.status(asked);
+            assertThat(status.nodes()).extracting(ClusterStatus.Node::replicas).containsExactlyInAnyOrder(counts);
+            assertThat(status.moving() + status.plannedMoves()).isZero();
+            assertThat(status.problems()).isEmpty();
+        });
+    }
+
+    @Test
+    void theSameFlagsBootstrapJoinReplaceAndFindTheClusterAgain() {
+        String flags = nodes.seeds(1, 2, 3) + " --groups=4 --replicas=3";
+        nodes.start(flags, 1, 2, 3, 4);
+        nodes.fill(4, 50);
+        awaitReplicas(1, 3, 3, 3, 3);
+        TestNodes.await(() -> assertThat(nodes.status(2).nodes())
+                .extracting(ClusterStatus.Node::leaders)
+                .containsOnly(1));
+        assertThat(nodes.result(4, "/raft/info").getAsJsonArray()).hasSize(3);
+        nodes.wipe(1);
+        nodes.start(flags, 1);
+        awaitReplicas(1, 3, 3, 3, 3);
+        nodes.assertFilled(1, 50);
+        nodes.stop(1, 2, 3, 4);
+        nodes.changeRaftAddresses();
+        nodes.start(flags, 1, 2, 3, 4);
+        awaitReplicas(4, 3, 3, 3, 3);
+        IntStream.rangeClosed(1, 4).forEach(node -> nodes.assertFilled(node, 50));
+        assertThat(nodes.succeeds(1, "remove", "n2")).contains("n2 was removed");
+        awaitReplicas(1, 4, 4, 4);
+        TestNodes.await(() -> assertThat(nodes.send(2, "GET", "/readyz")).contains("has removed this host"));
+        assertThat(nodes.send(2, "GET", "/raft/key?key=k1")).startsWith("503");
+        assertThat(nodes.send(1, "DELETE", "/raft/del?host=n3"))
+                .startsWith("409")
+                .contains("only 2 hosts would remain");
+    }
+
+    @Test
+    void wipedSeedsWaitForTheSeedThatKeepsItsData() {
+        String flags = nodes.seeds(1, 2, 3);
+        nodes.start(flags + " --groups=2", 1, 2, 3);
+        nodes.stop(1, 2, 3);
+        nodes.wipe(1);
+        nodes.wipe(2);
+        CompletableFuture<?> waiting =
+                CompletableFuture.runAsync(() -> nodes.launch(flags, 1, 2), task -> new Thread(task).start());
+        Awaitility.await()
+                .atMost(TestNodes.TIMEOUT)
+                .ignoreExceptions()
+                .until(() -> nodes.send(1, "GET", "/readyz").contains("a new cluster needs all seeds"));
+        assertThat(nodes.send(1, "GET", "/healthz")).startsWith("200");
+        nodes.launch(flags, 3);
+        waiting.join();
+        assertThat(nodes.send(1, "GET", "/raft/seed")).contains("\"groups\":2", "\"initial\":{}");
+        assertThat(nodes.result(1, "/raft/info").getAsJsonArray()).isEmpty();
+    }
+
+    @Test
+    void existingClusterAdoptsAReplicationFactorWithZonesAndPins() {
+        nodes.start(nodes.members(1, 2, 3, 4) + " --groups=4 --zone=z# --request.timeout=3s", 1, 2, 3, 4);
+        nodes.fill(1, 40);
+        nodes.wipe(1);
+        nodes.start("--zone=z1 --join=" + nodes.http(2), 1); // it becomes the initial member of the metadata group
+        awaitReplicas(2, 4, 4, 4, 4);
+        assertThat(nodes.send(2, "GET", "/raft/config")).contains("\"version\":0", "\"replicas\":0", "\"zone\":\"z3\"");
+        String document =
+                "{\"version\":0,\"replicas\":2,\"nodes\":{\"n1\":{\"zone\":\"a\"},\"n2\":{\"zone\":\"a\"},\"n3\":{\"zone\":\"b\"},\"n4\":{\"zone\":\"b\"}}}";
+        assertThat(nodes.send(2, "PUT", "/raft/config?dryRun=true", "\ufeff" + document.replace(",", ",\r\n")))
+                .startsWith("200")
+                .contains("4 moves planned; nothing was changed");
+        Map.of(
+                        "{\"version\":0,\"replicas\":5}",
+                        "only 4 hosts",
+                        "{\"version\":0,\"pins\":{\"9\":[\"n1\"]}}",
+                        "pinned group 9",
+                        "{\"version\":0,\"pins\":{\"1\":[\"n7\"]}}",
+                        "n7",
+                        "{\"version\":0,\"nodes\":{\"n9\":{}}}",
+                        "not a member",
+                        "{\"version\":0,\"replica\":3}",
+                        "unknown field",
+                        "{\"replicas\":3}",
+                        "version is missing",
+                        "{\"version\":0,\"groups\":9}",
+                        "cannot be changed")
+                .forEach((invalid, cause) -> assertThat(nodes.send(3, "PUT", "/raft/config", invalid))
+                        .startsWith("400")
+                        .contains(cause, "not_applied"));
+        List<CompletableFuture<String>> racing = Stream.of(2, 4)
+                .map(node -> CompletableFuture.supplyAsync(
+                        () -> nodes.send(node, "PUT", "/raft/config", document), task -> new Thread(task).start()))
+                .toList();
+        assertThat(racing.stream().map(answer -> answer.join().substring(0, 3)))
+                .as(() -> racing.stream().map(CompletableFuture::join).toList().toString())
+                .containsExactlyInAnyOrder("200", "409");
+        awaitReplicas(3, 2, 2, 2, 2);
+        assertThat(nodes.send(1, "GET", "/readyz")).startsWith("200");
+        for (ClusterStatus.Group group :
+                new Gson().fromJson(nodes.result(3, "/raft/groups"), ClusterStatus.Group[].class)) {
+            assertThat(group.replicas())
+                    .extracting(replica -> replica.node().compareTo("n3") < 0)
+                    .containsExactlyInAnyOrder(true, false);
+        }
+        nodes.configure(1, "\"pins\":{\"0\":[\"n4\"],\"1\":[\"n4\"],\"2\":[\"n4\"],\"3\":[\"n4\"]}");
+        awaitReplicas(3, 0, 0, 0, 4);
+        nodes.assertFilled(1, 40);
+        assertThat(nodes.send(1, "GET", "/raft/key?key=k7&raw=true")).isEqualTo("200 7");
+        nodes.stop(4);
+        assertThat(nodes.send(1, "GET", "/raft/keys")).as("no silent subset").matches("50[34] .*");
+        assertThat(nodes.cli(1, "status").out()).contains("node n4 is down", "4 of 4 groups have no leader", "to do:");
+    }
+}

@@ -1,0 +1,153 @@
+package io.flotilla.example.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.example.kv.config.KvConfigReader;
+import io.flotilla.example.kv.security.ClientTls;
+import io.flotilla.example.kv.thrift.Op;
+import io.flotilla.example.kv.thrift.OpKind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** HTTPS, roles, the audit log and cross-origin requests. */
+class SecurityTest extends NodesTestBase {
+    private Path pki(String name) {
+        return directory.resolve("pki").resolve(name);
+    }
+
+    private String[] as(String role, String... command) {
+        return Stream.concat(
+                        Stream.of(command),
+                        Stream.of("--tls.ca=" + pki("ca.pem"), "--token.file=" + pki("client-" + role + ".token")))
+                .toArray(String[]::new);
+    }
+
+    private String tls() {
+        return "--tls.ca=" + pki("ca.pem") + " --tls.cert=" + pki("n#.pem") + " --tls.key=" + pki("n#.key");
+    }
+
+    @Test
+    void rolesHoldOverHttpsAndThriftAndAdminActionsAreAudited() throws IOException {
+        ch.qos.logback.classic.Logger audit = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger("audit");
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        audit.addAppender(lines);
+        audit.setLevel(ch.qos.logback.classic.Level.INFO);
+        audit.setAdditive(false);
+        nodes.succeeds(1, "certs", pki("").toString(), "--nodes=n1=127.0.0.1");
+        assertThat(nodes.succeeds(1, "certs", pki("").toString(), "--nodes=n1=127.0.0.1,n2=127.0.0.1"))
+                .contains(": n2.key n2.pem\n");
+        nodes.launch(nodes.seeds(1) + " --groups=2 --http.tls --auth.file=" + pki("auth.conf") + " " + tls(), 1, 2);
+        TestNodes.await(
+                () -> assertThat(nodes.succeeds(1, as("read", "status"))).containsPattern("n2 .* up +2 "));
+        nodes.succeeds(2, as("write", "put", "a", "1"));
+        assertThat(nodes.succeeds(2, as("read", "get", "a"))).isEqualTo("1\n");
+        assertThat(nodes.fails(5, 1, as("read", "put", "a", "2"))).contains("has the role read");
+        nodes.fails(5, 1, as("write", "backup", directory.resolve("copy").toString()));
+        nodes.fails(5, 1, as("write", "remove", "n2"));
+        nodes.fails(5, 1, "get", "a", "--tls.ca=" + pki("ca.pem"));
+        assertThat(nodes.fails(5, 1, "get", "a", "--tls.ca=" + pki("ca.pem"), "--token=mistyped-secret"))
+                .doesNotContain("mistyped");
+        assertThat(nodes.fails(4, 1, "get", "a")).contains("--tls.ca");
+        nodes.succeeds(
+                1,
+                "drain",
+                "n2",
+                "--tls.ca=" + pki("ca.pem"),
+                "--tls.cert=" + pki("client-admin.pem"),
+                "--tls.key=" + pki("client-admin.key"));
+        try (KvClient reader = KvClient.connect(
+                List.of(nodes.thrift(1)),
+                TestNodes.TIMEOUT,
+                ClientTls.context(pki("ca.pem"), pki("client-read.pem"), pki("client-read.key")))) {
+            assertThat(reader.get("a").join().getValue()).asString().isEqualTo("1");
+            assertThatThrownBy(() -> reader.remove("a").join()).hasMessageContaining("needs write");
+            assertThatThrownBy(() -> reader.batch(
+                                    List.of(new Op().setKind(OpKind.REMOVE).setKey(new byte[] {'a'})))
+                            .join())
+                    .hasMessageContaining("needs write");
+        }
+        nodes.stop(1, 2);
+        audit.detachAppender(lines);
+        assertThat(lines.list.stream().map(ILoggingEvent::getFormattedMessage).collect(Collectors.joining("\n")))
+                .containsPattern("node:n2 from .*POST /raft/join")
+                .containsPattern("token:client-write .*DELETE /raft/del .*n2.* returned 403")
+                .containsPattern("cert:client-admin .*POST /raft/drain .* returned 200")
+                .doesNotContain(Files.readString(pki("client-write.token")).strip());
+    }
+
+    @Test
+    void accessControlSurvivesARestartAndItsFilesAreReloaded() throws IOException {
+        nodes.succeeds(1, "certs", pki("").toString(), "--nodes=n1=127.0.0.1");
+        nodes.launch(nodes.members(1) + " --http.tls --auth.file=" + pki("auth.conf") + " " + tls(), 1);
+        nodes.stop(1);
+        nodes.launch(tls(), 1);
+        nodes.fails(5, 1, "get", "a", "--stale", "--tls.ca=" + pki("ca.pem"));
+        Files.writeString(pki("auth.conf"), "read token new a-new-and-long-secret\r\n");
+        TestNodes.await(() -> nodes.fails(5, 1, as("read", "members")));
+        Path renewed = directory.resolve("renewed");
+        nodes.succeeds(1, "certs", renewed.toString(), "--nodes=n1=127.0.0.1");
+        for (String file : List.of("ca.pem", "n1.pem", "n1.key")) {
+            Files.copy(renewed.resolve(file), pki(file), StandardCopyOption.REPLACE_EXISTING);
+        }
+        TestNodes.await(() ->
+                nodes.succeeds(1, "members", "--tls.ca=" + renewed.resolve("ca.pem"), "--token=a-new-and-long-secret"));
+    }
+
+    @Test
+    void crossOriginWritesAreRefusedWithoutAnySetting() {
+        nodes.start(nodes.members(1), 1);
+        String put = "/raft/key?key=a&val=1";
+        assertThat(nodes.send(1, "POST", put, "", "Origin", "http://other.example"))
+                .startsWith("403");
+        assertThat(nodes.send(1, "POST", put, "", "Origin", "null")).startsWith("403");
+        assertThat(nodes.send(1, "POST", "/raft/cancel", "", "Sec-Fetch-Site", "same-site"))
+                .startsWith("403");
+        assertThat(nodes.send(1, "GET", "/raft/key?key=a&raw=true&sync=true")).startsWith("404");
+        assertThat(nodes.send(1, "POST", put, "", "Origin", "http://" + nodes.http(1)))
+                .startsWith("200");
+    }
+
+    @Test
+    void everyRouteButHealthAndTheConsoleNeedsARole() throws IOException {
+        Path file = Files.writeString(directory.resolve("auth"), "admin token alice tooshort");
+        List<String> flags =
+                List.of("--host.id=n1", nodes.members(1), "--data.dir=" + nodes.dataDir(1), "--http.port=0");
+        assertThatThrownBy(
+                        () -> KvNode.start(KvConfigReader.read(flags, Map.of("FLOTILLA_AUTH_FILE", file.toString()))))
+                .hasMessageContaining("line 1")
+                .hasMessageNotContaining("tooshort");
+        Files.writeString(file, "read token reader 0123456789abcdef");
+        nodes.start(nodes.members(1) + " --auth.file=" + file, 1);
+        String paths =
+                nodes.send(1, "GET", "/none").replaceAll(".*valid paths: ", "").replaceAll("\".*", "");
+        for (String path : paths.split(", ", -1)) {
+            for (String method : List.of("GET", "POST", "PUT", "DELETE")) {
+                assertThat(nodes.send(1, method, path))
+                        .as(method + " " + path)
+                        .matches(path.matches("/healthz|/readyz|/ui/?") ? "(?s)(200|308|405) .*" : "40[15] .*");
+            }
+        }
+        assertThat(paths).contains("/metrics", "/raft/backup");
+        assertThat(nodes.send(
+                        1,
+                        "POST",
+                        "/raft/batch",
+                        "{\"ops\":[{\"delete\":\"a\"}]}",
+                        "Authorization",
+                        "Bearer 0123456789abcdef"))
+                .startsWith("403");
+    }
+}
