@@ -351,8 +351,9 @@ public final class Replica extends Scheduled {
                     null);
         } else if (update.removed) {
             requests().onRemoved();
-            takeOut("removed from its group", null);
+            // Published first: callers whose requests fail here retry elsewhere only if they see the removal.
             handle.publishRemoval();
+            takeOut("removed from its group", null);
             services.onRemoved(this);
         } else if (raft.isDestroyed()) {
             destroy();

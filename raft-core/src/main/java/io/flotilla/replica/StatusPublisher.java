@@ -70,7 +70,9 @@ final class StatusPublisher {
 
     /** Tells that the replica takes no part, and knows no leader. */
     void publishFailure(String reason) {
-        handle.publishRole("failed", "failed: " + reason);
+        if (!handle.isRemoved()) {
+            handle.publishRole("failed", "failed: " + reason);
+        }
         handle.publishLeader(new LeaderInfo(replica.key().groupId(), 0, "", raft.term()));
     }
 }
