@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonObject;
 import io.flotilla.example.kv.demo.NodeClient;
+import io.flotilla.history.Event;
 import io.flotilla.history.EventType;
 import io.flotilla.history.Function;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +72,7 @@ final class Client implements AutoCloseable {
         } catch (IOException e) {
             return false;
         }
-        List<@Nullable String> change = Arrays.asList(
+        Event.Swap change = new Event.Swap(
                 read.get("value").isJsonNull() ? null : read.get("value").getAsString(), value);
         recorder.record(process, EventType.INVOKE, Function.CAS, key, change);
         EventType type;

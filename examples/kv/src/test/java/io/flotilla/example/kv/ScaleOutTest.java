@@ -6,7 +6,11 @@ import com.google.gson.Gson;
 import io.flotilla.example.kv.api.ClusterStatus;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -124,5 +128,44 @@ class ScaleOutTest extends NodesTestBase {
         nodes.stop(4);
         assertThat(nodes.send(1, "GET", "/raft/keys")).as("no silent subset").matches("50[34] .*");
         assertThat(nodes.cli(1, "status").out()).contains("node n4 is down", "4 of 4 groups have no leader", "to do:");
+    }
+
+    @Test
+    void noRequestFailsWhileReplicasMove() {
+        nodes.start(nodes.members(1, 2, 3, 4) + " --groups=8 --replicas=2", 1, 2, 3, 4);
+        AtomicBoolean moving = new AtomicBoolean(true);
+        Queue<String> failures = new ConcurrentLinkedQueue<>();
+        List<CompletableFuture<Void>> clients = IntStream.range(0, 8)
+                .mapToObj(client -> CompletableFuture.runAsync(
+                        () -> {
+                            int node = 1 + client % 4;
+                            for (int i = 0; moving.get(); i++) {
+                                String key = "/raft/key?key=" + client + "-" + i % 16;
+                                String put = nodes.send(node, "POST", key + "&val=" + i);
+                                String get = nodes.send(node, "GET", key + "&sync=true&raw=true");
+                                if (!put.startsWith("200") || !get.equals("200 " + i)) {
+                                    failures.add(put + ", then " + get);
+                                }
+                            }
+                        },
+                        task -> new Thread(task).start()))
+                .toList();
+        try {
+            for (int round = 0; round < 6; round++) {
+                boolean low = round % 2 == 0;
+                nodes.configure(
+                        1,
+                        IntStream.range(0, 8)
+                                .mapToObj(group -> "\"" + group + "\":" + (low ? "[\"n1\",\"n2\"]" : "[\"n3\",\"n4\"]"))
+                                .collect(Collectors.joining(",", "\"pins\":{", "}")));
+                TestNodes.await(() -> assertThat(nodes.status(1).nodes())
+                        .extracting(ClusterStatus.Node::replicas)
+                        .isEqualTo(low ? List.of(8, 8, 0, 0) : List.of(0, 0, 8, 8)));
+            }
+        } finally {
+            moving.set(false);
+        }
+        clients.forEach(CompletableFuture::join);
+        assertThat(failures).isEmpty();
     }
 }

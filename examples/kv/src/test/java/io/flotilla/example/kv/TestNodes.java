@@ -147,10 +147,13 @@ final class TestNodes implements AutoCloseable {
     HttpResponse<String> request(int node, String method, String target, String body, String... headers) {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://" + http(node) + target))
                 .method(method, HttpRequest.BodyPublishers.ofString(body));
-        return http.sendAsync(
-                        (headers.length == 0 ? request : request.headers(headers)).build(),
-                        HttpResponse.BodyHandlers.ofString())
-                .join();
+        try {
+            return http.send(
+                    (headers.length == 0 ? request : request.headers(headers)).build(),
+                    HttpResponse.BodyHandlers.ofString());
+        } catch (IOException | InterruptedException e) {
+            throw new CompletionException(e);
+        }
     }
 
     JsonElement result(int node, String target) {

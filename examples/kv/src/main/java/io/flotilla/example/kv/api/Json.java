@@ -4,8 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Writes single-line JSON (RFC 8259), including null values. */
@@ -32,10 +31,8 @@ public final class Json {
 
     /** Returns the bytes as text; null if they are not UTF-8. */
     public static @Nullable String text(byte[] bytes) {
-        try {
-            return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-        } catch (CharacterCodingException e) {
-            return null;
-        }
+        String text = new String(bytes, UTF_8);
+        // Malformed input decodes to U+FFFD, which does not encode to the same bytes again.
+        return text.indexOf('\uFFFD') < 0 || Arrays.equals(text.getBytes(UTF_8), bytes) ? text : null;
     }
 }

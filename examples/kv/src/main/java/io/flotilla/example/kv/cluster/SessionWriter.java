@@ -95,15 +95,22 @@ public final class SessionWriter {
     }
 
     private CompletableFuture<ProposalResult> propose(long group, Session session, byte[] payload, Duration time) {
-        return session.propose(payload, time).whenComplete((result, failure) -> {
-            if (failure instanceof FlotillaException.SessionExpired) {
-                sessions.computeIfPresent(
-                        group,
-                        (id, now) -> now.session.isCompletedExceptionally() || session.equals(now.session.getNow(null))
-                                ? null
-                                : now);
-            }
-        });
+        long startNs = System.nanoTime();
+        // UnknownGroup, without effect, can mean that the local replica was moved away just now.
+        return session.propose(payload, time)
+                .exceptionallyCompose(failure -> failure instanceof FlotillaException.UnknownGroup
+                        ? session.propose(payload, time.minusNanos(System.nanoTime() - startNs))
+                        : CompletableFuture.failedFuture(failure))
+                .whenComplete((result, failure) -> {
+                    if (failure != null && Failure.unwrap(failure) instanceof FlotillaException.SessionExpired) {
+                        sessions.computeIfPresent(
+                                group,
+                                (id, now) -> now.session.isCompletedExceptionally()
+                                                || session.equals(now.session.getNow(null))
+                                        ? null
+                                        : now);
+                    }
+                });
     }
 
     private Duration left(long startNs) {

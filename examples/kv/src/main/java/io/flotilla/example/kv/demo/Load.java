@@ -44,6 +44,7 @@ final class Load {
     private volatile boolean ended;
     private volatile long killedAtNs;
     private long intervalNs;
+    private volatile String lastError = "";
 
     Load(Records records, List<NodeProcess> nodes, int groups, int clients) {
         this.records = records;
@@ -185,12 +186,22 @@ final class Load {
     }
 
     /** The status of the answer; 0 for none: the outcome is not known, so it is sent again. */
-    private static int send(NodeClient node, String key, byte[] value) {
+    private int send(NodeClient node, String key, byte[] value) {
         try {
-            return node.put(key, value).status();
+            NodeClient.Reply reply = node.put(key, value);
+            if (reply.status() != OK) {
+                lastError = reply.text();
+            }
+            return reply.status();
         } catch (IOException e) {
+            lastError = e.toString();
             return 0;
         }
+    }
+
+    /** The last failure of any request; empty if there was none. */
+    String lastError() {
+        return lastError;
     }
 
     /** True if sending it again cannot help. */

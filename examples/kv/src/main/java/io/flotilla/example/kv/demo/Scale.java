@@ -117,6 +117,9 @@ public final class Scale {
         if (measured) {
             measure(stage, holders);
         }
+        if (!load.lastError().isEmpty()) {
+            stage.put("last_error", load.lastError());
+        }
         stages.add(stage);
         System.out.println(Json.write(stage));
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
 record Answer(int status, String contentType, byte[] body, int retryAfterSeconds, String headers) {
-    private static final String JSON = "application/json; charset=utf-8";
+    static final String JSON = "application/json; charset=utf-8";
     private static final String BYTES = "application/octet-stream";
     private static final int RETRY_AFTER_SECONDS = 1;
 

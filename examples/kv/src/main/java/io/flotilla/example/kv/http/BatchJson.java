@@ -82,6 +82,9 @@ final class BatchJson {
                 && failures.stream().allMatch(failure -> failure.outcome() == Outcome.NOT_APPLIED)) {
             return Failures.answer(failures.get(0));
         }
+        if (failures.isEmpty() && ops.stream().noneMatch(op -> op.kind() == KvBatch.Kind.GET)) {
+            return revisions(results);
+        }
         List<Map<String, @Nullable Object>> all = new ArrayList<>();
         for (OpResult result : results) {
             all.add(fields(ops.get(all.size()), result));
@@ -89,6 +92,17 @@ final class BatchJson {
         return failures.isEmpty()
                 ? Answer.ok(all)
                 : Answer.json(207, new Partial(207, failures.size() + " of " + ops.size() + " operations failed", all));
+    }
+
+    /** The usual answer has only numbers, and is written without a tree. */
+    private static Answer revisions(List<OpResult> results) {
+        StringBuilder json = new StringBuilder("{\"code\":0,\"msg\":\"\",\"result\":[");
+        for (int i = 0; i < results.size(); i++) {
+            json.append(i == 0 ? "{\"revision\":" : ",{\"revision\":")
+                    .append(results.get(i).value().revision())
+                    .append('}');
+        }
+        return Answer.content(Answer.JSON, json.append("]}").toString().getBytes(UTF_8));
     }
 
     /** The body of a 207. */

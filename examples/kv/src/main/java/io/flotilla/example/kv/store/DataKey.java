@@ -68,8 +68,15 @@ record DataKey(long groupId, int generation, byte[] key) implements Comparable<D
         if (groupId != other.groupId) {
             return Long.compare(groupId, other.groupId);
         }
-        return generation != other.generation
-                ? Integer.compare(generation, other.generation)
-                : Arrays.compareUnsigned(key, other.key);
+        if (generation != other.generation) {
+            return Integer.compare(generation, other.generation);
+        }
+        // For short keys without the optimizing compiler, a loop is faster than Arrays.compareUnsigned.
+        for (int i = 0, common = Math.min(key.length, other.key.length); i < common; i++) {
+            if (key[i] != other.key[i]) {
+                return (key[i] & 0xFF) - (other.key[i] & 0xFF);
+            }
+        }
+        return key.length - other.key.length;
     }
 }
