@@ -169,7 +169,7 @@ public final class KvNode implements AutoCloseable {
             return 0;
         } catch (KvConfigException e) {
             e.problems().forEach(problem -> System.err.println("flotilla-kv: " + problem));
-            System.err.println("flotilla-kv: not started; --help lists the settings");
+            System.err.println("flotilla-kv: not started; --help lists the settings, and help lists the commands");
             return EXIT_SETTINGS;
         } catch (KvStoreException | IOException | FlotillaException e) {
             System.err.println("flotilla-kv: not started: " + e.getMessage());

@@ -11,9 +11,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
@@ -62,9 +60,22 @@ import picocli.CommandLine.Command;
             "  flotilla-kv help backup"
         })
 public final class Cli {
-    /** The options that can come from FLOTILLA_ variables. */
-    private static final Set<String> FROM_ENVIRONMENT =
-            Set.of("--endpoints", "--token", "--token.file", "--tls.ca", "--tls.cert", "--tls.key", "--data.dir");
+    /** The variable of each option that has one. A client's TLS files differ from a node's, and so do their names. */
+    private static final Map<String, String> VARIABLES = Map.of(
+            "--endpoints",
+            "FLOTILLA_ENDPOINTS",
+            "--token",
+            "FLOTILLA_TOKEN",
+            "--token.file",
+            "FLOTILLA_TOKEN_FILE",
+            "--tls.ca",
+            "FLOTILLA_CLIENT_CA",
+            "--tls.cert",
+            "FLOTILLA_CLIENT_CERT",
+            "--tls.key",
+            "FLOTILLA_CLIENT_KEY",
+            "--data.dir",
+            "FLOTILLA_DATA_DIR");
 
     final PrintStream out;
     final PrintStream err;
@@ -99,12 +110,8 @@ public final class Cli {
                 .setOut(new PrintWriter(out, true, UTF_8))
                 .setErr(new PrintWriter(err, true, UTF_8))
                 .setDefaultValueProvider(argument -> argument instanceof CommandLine.Model.OptionSpec option
-                                && FROM_ENVIRONMENT.contains(option.longestName())
-                        ? environment.get("FLOTILLA_"
-                                + option.longestName()
-                                        .substring(2)
-                                        .toUpperCase(Locale.ROOT)
-                                        .replace('.', '_'))
+                                && VARIABLES.containsKey(option.longestName())
+                        ? environment.get(VARIABLES.get(option.longestName()))
                         : null)
                 .setParameterExceptionHandler((e, given) -> {
                     err.println("flotilla-kv: " + e.getMessage() + "; see: flotilla-kv help "

@@ -46,19 +46,25 @@ final class Endpoints {
     @Nullable
     String token;
 
-    @Option(names = "--token.file", paramLabel = "FILE", description = "File with the bearer token.")
+    @Option(
+            names = "--token.file",
+            paramLabel = "FILE",
+            description = "File with the bearer token (or FLOTILLA_TOKEN_FILE).")
     @Nullable
     Path tokenFile;
 
-    @Option(names = "--tls.ca", paramLabel = "FILE", description = "CA certificate; selects HTTPS.")
+    @Option(
+            names = "--tls.ca",
+            paramLabel = "FILE",
+            description = "CA certificate (or FLOTILLA_CLIENT_CA); selects HTTPS.")
     @Nullable
     Path ca;
 
-    @Option(names = "--tls.cert", paramLabel = "FILE", description = "Client certificate.")
+    @Option(names = "--tls.cert", paramLabel = "FILE", description = "Client certificate (or FLOTILLA_CLIENT_CERT).")
     @Nullable
     Path certificate;
 
-    @Option(names = "--tls.key", paramLabel = "FILE", description = "Its key.")
+    @Option(names = "--tls.key", paramLabel = "FILE", description = "Its key (or FLOTILLA_CLIENT_KEY).")
     @Nullable
     Path key;
 

@@ -158,7 +158,7 @@ record ClusterState(
                             : new ClusterStatus.Problem(
                                     "error",
                                     "node " + id + " is down or unreachable; it has " + node.replicas() + " replicas",
-                                    "start it again, with an empty data directory and --join if its disk is lost; or run: flotilla-kv remove "
+                                    "start it again, with an empty data directory and --join if its disk is lost; or, if enough nodes remain, run: flotilla-kv remove "
                                             + id));
             return;
         }

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 
 /** Describes this node to the others and to Prometheus, and drains it on request. Thread safe. */
 public final class LocalNode {
-    /** The write-ahead log, which has a fixed size. */
+    /** The write-ahead log, which compaction keeps. */
     private static final long FIXED_LOG_BYTES = 8 << 20;
 
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
