@@ -10,7 +10,7 @@ import java.util.Map;
  * @param configVersion of the configuration that it knows; 0 for none
  * @param thrift its Thrift address; empty if it has none
  * @param notReady why it is not ready; empty if it is
- * @param diskBytes the size of its state and log store
+ * @param diskBytes the size of its state, log store and snapshots
  * @param reclaimableBytes about how much of that {@code compact} would free
  * @param counters totals since its start: writes, reads, and per latency stage STAGE_count and STAGE_seconds
  */

@@ -111,7 +111,7 @@ final class RestoreCommand extends Action {
 
     private void importGroups(KvConfig config, BackupFile.Summary summary) throws IOException {
         long index = summary.highestIndex() + REVISION_GAP;
-        long fingerprint = HexFormat.fromHexDigitsToLong(summary.checksum(), 0, 16);
+        long fingerprint = (summary.keys() << Integer.SIZE) | HexFormat.fromHexDigitsToLong(summary.checksum());
         try (StoppedHost host = StoppedHost.open(HostWiring.host(config));
                 InputStream in = Files.newInputStream(file);
                 BackupFile backup = new BackupFile(in);

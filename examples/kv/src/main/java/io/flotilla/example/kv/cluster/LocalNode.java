@@ -16,6 +16,7 @@ import io.flotilla.spi.StoreInfo;
 import java.io.File;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -92,7 +93,7 @@ public final class LocalNode {
         KvStore.Usage state = usage();
         StoreInfo log = host.info().store();
         PlacementConfig known = host.placement().cached();
-        long diskBytes = state.fileBytes() + log.fileBytes();
+        long diskBytes = state.fileBytes() + log.fileBytes() + snapshotBytes();
         return new NodeReport(
                 config.advertised(),
                 config.cluster().zone(),
@@ -104,6 +105,13 @@ public final class LocalNode {
                 diskBytes,
                 Math.max(0, diskBytes - state.liveBytes() - FIXED_LOG_BYTES),
                 metrics.counters());
+    }
+
+    /** Snapshot files stay after a restore or a move. A file that is deleted meanwhile counts as empty. */
+    private long snapshotBytes() {
+        File[] files =
+                config.dataDir().resolve("raft").resolve("snapshots").toFile().listFiles();
+        return files == null ? 0 : Arrays.stream(files).mapToLong(File::length).sum();
     }
 
     private KvStore.Usage usage() {

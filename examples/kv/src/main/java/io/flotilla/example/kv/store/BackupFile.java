@@ -10,16 +10,17 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.security.DigestInputStream;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.zip.CRC32;
+import java.util.zip.CheckedInputStream;
+import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A backup of all groups. Big-endian: the magic "FKVB", u16 version, the cluster's name as in {@link DataOutputStream#writeUTF},
- * i32 number of groups; then each group in {@link SnapshotFormat}; then the SHA-256 of all bytes before it.
+ * i32 number of groups; then each group in {@link SnapshotFormat}; then the CRC-32 of all bytes before it, as i32.
  * Read sequentially by one thread.
  */
 public final class BackupFile implements AutoCloseable {
@@ -27,7 +28,7 @@ public final class BackupFile implements AutoCloseable {
     private static final int VERSION = 1;
     private static final int BUFFER_BYTES = 64 << 10;
 
-    private final MessageDigest digest = Sha256.create();
+    private final CRC32 crc = new CRC32();
     private final InputStream file;
     private final DataInputStream in;
     private final String deployment;
@@ -39,7 +40,7 @@ public final class BackupFile implements AutoCloseable {
     /** Reads the header from a stream, which {@link #close} closes. */
     public BackupFile(InputStream source) throws IOException, KvStoreException {
         file = new BufferedInputStream(source, BUFFER_BYTES);
-        in = new DataInputStream(new DigestInputStream(file, digest));
+        in = new DataInputStream(new CheckedInputStream(file, crc));
         try {
             if (in.readInt() != MAGIC) {
                 throw new KvStoreException("it is not a flotilla-kv backup");
@@ -85,7 +86,7 @@ public final class BackupFile implements AutoCloseable {
 
     /** Verifies and returns the checksum that follows the last group. */
     public String checksum() throws IOException, KvStoreException {
-        byte[] computed = digest.digest();
+        byte[] computed = bytesOf(crc);
         if (!Arrays.equals(computed, file.readNBytes(computed.length + 1))) {
             throw new KvStoreException("its checksum does not match: it is truncated or damaged");
         }
@@ -97,15 +98,19 @@ public final class BackupFile implements AutoCloseable {
         file.close();
     }
 
+    private static byte[] bytesOf(CRC32 crc) {
+        return ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array();
+    }
+
     /** Writes a backup: for each group in order {@link #beginGroup}, its pages and {@link #endGroup}; then {@link #end}. */
     public static final class Writer {
-        private final MessageDigest digest = Sha256.create();
+        private final CRC32 crc = new CRC32();
         private final DataOutputStream out;
         private SnapshotFormat.@Nullable Writer group;
 
         /** The caller keeps ownership of the stream. */
         public Writer(OutputStream file, String deployment, int groups) throws IOException {
-            out = new DataOutputStream(new BufferedOutputStream(new DigestOutputStream(file, digest), BUFFER_BYTES));
+            out = new DataOutputStream(new BufferedOutputStream(new CheckedOutputStream(file, crc), BUFFER_BYTES));
             out.writeInt(MAGIC);
             out.writeShort(VERSION);
             out.writeUTF(deployment);
@@ -133,7 +138,7 @@ public final class BackupFile implements AutoCloseable {
         /** Appends the checksum, and returns it in hexadecimal. */
         public String end() throws IOException {
             out.flush();
-            byte[] checksum = digest.digest();
+            byte[] checksum = bytesOf(crc);
             out.write(checksum);
             out.flush();
             return HexFormat.of().formatHex(checksum);

@@ -12,7 +12,10 @@ function chart(id, labels) {
   const plot = new uPlot({
     width: 400,
     height: 170,
-    scales: { y: { range: (plot, low, high) => [0, high * 1.1 || 1] } },
+    scales: {
+      x: { range: () => [Math.min(data[0][0] ?? Infinity, Date.now() / 1000 - 10), Date.now() / 1000] },
+      y: { range: (plot, low, high) => [0, high * 1.1 || 1] },
+    },
     series: [{}, ...labels.map((label, i) => ({ label, value, stroke: COLOURS[i], width: 2, points: { show: false } }))],
     axes: [{ space: 80, size: 30, values: (plot, ticks) => ticks.map(t => new Date(t * 1000).toLocaleTimeString('en-GB')) }, {}],
   }, data, box);
