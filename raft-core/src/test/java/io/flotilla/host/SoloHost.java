@@ -6,6 +6,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.sim.Stage;
 import io.flotilla.spi.LogDbFactory;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.testkit.CapturedTransport;
@@ -40,7 +41,7 @@ final class SoloHost implements AutoCloseable {
                     locks.incrementAndGet();
                     return locks::decrementAndGet;
                 })
-                .engine(engine);
+                .engine(Stage.withStepWorkers(engine));
         if (completions != null) {
             config.completionExecutor(completions);
         }

@@ -55,7 +55,7 @@ public final class Stage {
                 .with(Setting.DISK_US, 1)
                 .with(Setting.NET_US, 150);
         this.world = new World(new Scenario(seed, shape, List.of()), Setup.USUAL);
-        this.engine = engine;
+        this.engine = withStepWorkers(engine);
         world.leaveToTest();
         for (SimHost host : world.hosts()) {
             addresses.put(host.toString(), host + ":1");
@@ -299,5 +299,12 @@ public final class Stage {
             throw new IllegalArgumentException("there is no host " + hostId + " now");
         }
         return one;
+    }
+
+    /** {@code -Dhost.stepWorkers=4} runs the tests that use one step worker with four. */
+    public static EngineConfig withStepWorkers(EngineConfig engine) {
+        return engine.stepWorkers() == 1
+                ? engine.withWorkers(Integer.getInteger("host.stepWorkers", 1), engine.applyWorkers())
+                : engine;
     }
 }

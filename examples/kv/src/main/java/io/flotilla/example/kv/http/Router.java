@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +24,13 @@ import org.slf4j.LoggerFactory;
 final class Router {
     private static final Logger AUDIT = LoggerFactory.getLogger("audit");
 
+    private static final long ANONYMOUS_INTERVAL_NS = 1_000_000_000L;
+
     private final Map<String, List<Route>> byPath = new LinkedHashMap<>();
     private final AccessControl access;
+    /** When a request without valid credentials was last audited. */
+    private final AtomicLong anonymousNs = new AtomicLong(System.nanoTime() - ANONYMOUS_INTERVAL_NS);
+
     /** Answers paths that have no route. */
     private final Route.Handler fallback;
 
@@ -120,7 +126,10 @@ final class Router {
     }
 
     /** Only known parameters are logged, as JSON: a client can neither leak a secret nor forge a line. */
-    private static void audit(Route route, Request request, Answer answer) {
+    private void audit(Route route, Request request, Answer answer) {
+        if (request.sender().caller().role() == Role.NONE && !admitsAnonymousLine()) {
+            return;
+        }
         if (route.isRead() && answer.status() == 200) {
             return; // the pages of a backup whose start was logged
         }
@@ -147,5 +156,12 @@ final class Router {
                 route.path(),
                 Json.write(shown),
                 answer.status());
+    }
+
+    /** Anyone can send such requests, so they must not be able to fill the disk. */
+    private boolean admitsAnonymousLine() {
+        long nowNs = System.nanoTime();
+        long lastNs = anonymousNs.get();
+        return nowNs - lastNs >= ANONYMOUS_INTERVAL_NS && anonymousNs.compareAndSet(lastNs, nowNs);
     }
 }
