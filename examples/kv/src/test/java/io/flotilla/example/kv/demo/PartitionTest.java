@@ -60,7 +60,9 @@ class PartitionTest {
             }
             nodes.add(new NodeProcess(
                             "n" + from, ports.get(NODES + from), ports.get(from), directory, members.toString(), GROUPS)
-                    .unadvertised());
+                    .unadvertised()
+                    // A client waits this long for each key whose leader is behind a cut link.
+                    .with("--request.timeout=2s"));
         }
         for (NodeProcess node : nodes) {
             node.start();
