@@ -51,7 +51,7 @@ public final class SnapshotReader {
     /** Reads everything and compares every sum. @throws CorruptSnapshotException naming what differs */
     public void verify() throws IOException {
         CRC32C crc = new CRC32C();
-        byte[] buffer = new byte[SnapshotWriter.MAX_BLOCK_BYTES];
+        byte[] buffer = new byte[(int) Math.min(SnapshotWriter.MAX_BLOCK_BYTES, file.length())];
         long body = file.length() - FOOTER_LENGTH;
         for (long at = 0; at < body; ) {
             int read = file.read(at, buffer, 0, (int) Math.min(buffer.length, body - at));

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -33,6 +34,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     static final byte[] MAGIC = {'F', 'L', 'O', 'T', 'S', 'N', 'A', 'P'};
     static final int VERSION = 1;
     static final int MAX_BLOCK_BYTES = 1 << 20;
+    private static final int INITIAL_BLOCK_BYTES = 4096;
 
     /** An open file stays readable when the machine deletes or replaces it, as a link of its own would. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
@@ -40,8 +42,11 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
 
     private final OutputStream out;
     private final CRC32C whole = new CRC32C();
-    private final byte[] block = new byte[MAX_BLOCK_BYTES];
+
     private final SortedMap<Long, AddedFile> files = new TreeMap<>();
+    /** Grows on demand: a full block for each of many small snapshots would cause frequent garbage collections. */
+    private byte[] block = new byte[INITIAL_BLOCK_BYTES];
+
     private int filled;
     private long length;
 
@@ -55,6 +60,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
 
     /** Writes state and files as {@code source}, which was verified, has them, and the footer: instead of {@link #finish}. @return length in bytes */
     public long finishAs(SnapshotReader source) throws IOException {
+        block = new byte[MAX_BLOCK_BYTES];
         long copied = 0;
         for (int read = source.readBody(0, block); read > 0; ) {
             put(block, read);
@@ -67,7 +73,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     @Override
     public void write(int value) throws IOException {
         if (filled == block.length) {
-            flushBlock();
+            makeRoom();
         }
         block[filled++] = (byte) value;
     }
@@ -78,7 +84,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
         int left = count;
         while (left > 0) {
             if (filled == block.length) {
-                flushBlock();
+                makeRoom();
             }
             int part = Math.min(left, block.length - filled);
             System.arraycopy(bytes, from, block, filled, part);
@@ -149,6 +155,14 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     private void end() throws IOException {
         flushBlock();
         putInt(0);
+    }
+
+    private void makeRoom() throws IOException {
+        if (block.length < MAX_BLOCK_BYTES) {
+            block = Arrays.copyOf(block, Math.min(MAX_BLOCK_BYTES, 4 * block.length));
+        } else {
+            flushBlock();
+        }
     }
 
     private void flushBlock() throws IOException {
