@@ -10,8 +10,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 public final class ManagedOnDisk<C> implements ManagedStateMachine {
     private final OnDiskStateMachine<C> machine;
     /** Held by everything that changes or captures the state. */
-    private final ReentrantLock exclusive = new ReentrantLock();
+    private final Object exclusive = new Object();
 
-    /** Its read side is held while saving, which runs beside updates; closing waits for it. */
-    private final ReentrantReadWriteLock saving = new ReentrantReadWriteLock();
+    /** Its read side is held while saving, which runs beside updates; closing waits for it. Chosen for its small size. */
+    private final StampedLock saving = new StampedLock();
 
     /** Stays true once it is. */
     private volatile boolean closed;
@@ -40,23 +39,17 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
 
     @Override
     public long open(StopSignal stop) throws Exception {
-        exclusive.lock();
-        try {
+        synchronized (exclusive) {
             requireOpen();
             return machine.open(stop);
-        } finally {
-            exclusive.unlock();
         }
     }
 
     @Override
     public void update(CommandBatch batch) throws Exception {
-        exclusive.lock();
-        try {
+        synchronized (exclusive) {
             requireOpen();
             machine.update(batch);
-        } finally {
-            exclusive.unlock();
         }
     }
 
@@ -78,23 +71,17 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
 
     @Override
     public void sync() throws Exception {
-        exclusive.lock();
-        try {
+        synchronized (exclusive) {
             requireOpen();
             machine.sync();
-        } finally {
-            exclusive.unlock();
         }
     }
 
     @Override
     public Object prepareSnapshot() throws Exception {
-        exclusive.lock();
-        try {
+        synchronized (exclusive) {
             requireOpen();
             return machine.prepareSnapshot();
-        } finally {
-            exclusive.unlock();
         }
     }
 
@@ -102,38 +89,32 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     @SuppressWarnings("unchecked") // the engine hands back what prepareSnapshot returned
     public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files, StopSignal stop)
             throws Exception {
-        saving.readLock().lock();
+        long stamp = saving.readLock();
         try {
             requireOpen();
             machine.saveSnapshot((C) Objects.requireNonNull(context, "context"), out, stop);
         } finally {
-            saving.readLock().unlock();
+            saving.unlockRead(stamp);
         }
     }
 
     @Override
     public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception {
-        exclusive.lock();
-        try {
+        synchronized (exclusive) {
             requireOpen();
             machine.recoverFromSnapshot(in, stop);
-        } finally {
-            exclusive.unlock();
         }
     }
 
     @Override
     public void close() throws Exception {
-        saving.writeLock().lock();
+        long stamp = saving.writeLock();
         try {
-            exclusive.lock();
-            try {
+            synchronized (exclusive) {
                 closeOnce();
-            } finally {
-                exclusive.unlock();
             }
         } finally {
-            saving.writeLock().unlock();
+            saving.unlockWrite(stamp);
         }
     }
 
