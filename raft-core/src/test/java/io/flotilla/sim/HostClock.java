@@ -41,14 +41,15 @@ final class HostClock implements Clock {
         long ahead = deadlineNs - localBaseNs;
         long guess = worldBaseNs + ahead - ahead / (MILLION + ppm) * ppm - 2 * Math.abs(ppm);
         guess = Math.max(guess, world.nowNs());
-        while (local(guess) - deadlineNs < 0) {
-            guess += Math.max(1, (deadlineNs - local(guess)) / 2);
+        for (long early = deadlineNs - local(guess); early > 0; early = deadlineNs - local(guess)) {
+            guess += Math.max(1, early - (early >> 2));
         }
         return guess;
     }
 
     private long local(long worldNs) {
         long passed = worldNs - worldBaseNs;
-        return localBaseNs + passed + passed / MILLION * ppm + passed % MILLION * ppm / MILLION;
+        long millions = passed / MILLION;
+        return localBaseNs + passed + millions * ppm + (passed - millions * MILLION) * ppm / MILLION;
     }
 }

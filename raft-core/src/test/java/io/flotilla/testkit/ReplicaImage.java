@@ -18,6 +18,8 @@ import java.util.TreeMap;
 final class ReplicaImage {
     /** Blocks by first index, as bytes; the live part of a block ends where the next one begins. */
     private final TreeMap<Long, byte[]> blocks = new TreeMap<>();
+    /** The length of all blocks; -1 if they have changed since it was computed. */
+    private long bytes = -1;
 
     private TermRuns terms = new TermRuns(0, 0);
     private long groupUid;
@@ -80,6 +82,7 @@ final class ReplicaImage {
 
     void apply(LogWrite write) {
         outline(write);
+        bytes = -1;
         if (write.start() != null) {
             blocks.clear();
         }
@@ -122,11 +125,13 @@ final class ReplicaImage {
     }
 
     long bytes() {
-        long sum = 0;
-        for (byte[] bytes : blocks.values()) {
-            sum += bytes.length;
+        if (bytes < 0) {
+            bytes = 0;
+            for (byte[] block : blocks.values()) {
+                bytes += block.length;
+            }
         }
-        return sum;
+        return bytes;
     }
 
     void corrupt(long index) {

@@ -52,17 +52,18 @@ final class Leaders {
             return;
         }
         for (GroupInfo info : node.info().groups()) {
-            if (info.leader().replicaId() == info.replicaId()) {
-                world.expect(
-                        !failed, Invariant.NO_VAIN_WORK, host + " leads although its log store has failed: " + info);
-                world.expect(
-                        !hangs || !couldOthersLead(world, host, info.groupId(), sinceNs),
-                        Invariant.NO_VAIN_WORK,
-                        host + " leads although its log store hangs: " + info);
-                world.expect(
-                        hearsQuorum(world, host, info.groupId(), sinceNs),
-                        Invariant.NO_VAIN_WORK,
-                        host + " leads alone: " + info);
+            if (info.leader().replicaId() != info.replicaId()) {
+                continue;
+            }
+            if (failed) {
+                throw world.violated(
+                        Invariant.NO_VAIN_WORK, host + " leads although its log store has failed: " + info);
+            }
+            if (hangs && couldOthersLead(world, host, info.groupId(), sinceNs)) {
+                throw world.violated(Invariant.NO_VAIN_WORK, host + " leads although its log store hangs: " + info);
+            }
+            if (!hearsQuorum(world, host, info.groupId(), sinceNs)) {
+                throw world.violated(Invariant.NO_VAIN_WORK, host + " leads alone: " + info);
             }
         }
     }
