@@ -8,6 +8,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.sim.OneStepWorker;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.OnDiskCounter;
 import java.util.ArrayList;
@@ -60,6 +61,7 @@ class CompactionTest {
     }
 
     @Test
+    @OneStepWorker
     void machinesWithoutSpaceAreInTheLogOnceForAll() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
         SimGroups sim = new SimGroups(65, 4, EngineConfig.DEFAULT.withWorkers(1, 1));
@@ -208,6 +210,7 @@ class CompactionTest {
 
     /** A machine takes no updates while it syncs: all in one turn would stop every group of the host for as long as all of them take. */
     @Test
+    @OneStepWorker
     void machinesOfOneHostSyncOneAfterAnother() {
         int groups = 12;
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();

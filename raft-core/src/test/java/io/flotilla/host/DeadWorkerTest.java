@@ -7,6 +7,7 @@ import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.sim.OneStepWorker;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
 import io.flotilla.testkit.InMemoryDisk;
@@ -37,6 +38,7 @@ class DeadWorkerTest {
     }
 
     @Test
+    @OneStepWorker
     void everyCallerIsToldAndNothingLooksAlive() {
         Stage stage = open(EngineConfig.DEFAULT);
         NodeHost host = stage.host("h1");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.sim.OneStepWorker;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -64,6 +65,7 @@ class MachineErrorTest {
     }
 
     @Test
+    @OneStepWorker
     void aReplicaThatFailsIsInTheLogOnceAndItsStackTraceToo() {
         EngineConfig oneWorker = EngineConfig.DEFAULT.withWorkers(1, 1);
         try (LogLines log = new LogLines("WorkerServices");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.sim.OneStepWorker;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +31,7 @@ class MachineOverlapTest {
 
     /** The worker learns in one iteration that an update has returned and that the snapshot is complete. */
     @Test
+    @OneStepWorker
     void retiredReplicaAppliesNothingMore() {
         late.stage.runFor(12_000);
         late.stage.hang("h3", "apply-0", "apply-1", "transfer-0", "transfer-1", "transfer-2");

@@ -8,6 +8,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.sim.OneStepWorker;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -136,6 +137,7 @@ class StopTest {
     }
 
     @Test
+    @OneStepWorker
     void aStopThatWaitsForAWriteEndsWhenTheStoreIsFenced() {
         SimGroups sim = SimGroups.ready(55, 2);
         long leader = sim.leaderOf(1, 1);

@@ -132,6 +132,7 @@ class WholeHostTest {
                         System.getProperty("java.class.path"),
                         "--add-opens",
                         "java.base/jdk.internal.misc=ALL-UNNAMED",
+                        "-Dhost.stepWorkers=" + Integer.getInteger("host.stepWorkers", 1),
                         EventHash.class.getName(),
                         "42")
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
