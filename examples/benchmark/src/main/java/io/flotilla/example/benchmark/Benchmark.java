@@ -89,9 +89,12 @@ public final class Benchmark {
 
     /** Nobody asks for anything: what has no meaning then is null. */
     private void rest(Cluster cluster) throws InterruptedException {
-        Thread.sleep(TimeUnit.SECONDS.toMillis(options.warmupSeconds()));
+        // Reading the counters visits every group and makes work for the JIT compiler, so it is part of the warm-up.
+        long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds());
+        Thread.sleep(warmupMs * 3 / 4);
         long fsyncs = cluster.fsyncs();
         long rounds = cluster.quorumRounds();
+        Thread.sleep(warmupMs / 4);
         Meter before = Meter.read(options.directory());
         Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds()));
         Meter after = Meter.read(options.directory());
