@@ -20,7 +20,7 @@ import org.agrona.DirectBuffer;
  * {@link GroupWanted} {@code i64 groupId}, kind 7 {@link GroupAt} {@code i64 groupId, i64 groupUid, string leaderHost},
  * kind 10 {@link HostMessage.Destroyed} {@code i64 groupId, i64 groupUid}, kind 11 {@link HostMessage.Draining} {@code u8 draining},
  * kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders},
- * kind 13 {@link HostMessage.Pulse} {@code u8 worker, i64 epoch, u8 notice, i64 groupId}. Written by {@link FrameWriter}.
+ * kind 13 {@link HostMessage.Pulse} {@code u8 worker, i64 epoch, u8 notice, i64 groupId, i32 timeoutMs}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -35,7 +35,7 @@ public final class HostCodec {
     private static final int DRAINING = 11;
     private static final int LEADER_COUNT = 12;
     private static final int PULSE = 13;
-    private static final int PULSE_LENGTH = 2 * Byte.BYTES + 2 * Long.BYTES;
+    private static final int PULSE_LENGTH = 2 * Byte.BYTES + 2 * Long.BYTES + Integer.BYTES;
     private static final int ORPHAN_LENGTH = 3 * Long.BYTES;
     private static final int OTHER_GROUP_HEAD = 2 * Long.BYTES + 2;
     private static final int STORE_POINT_LENGTH = 4 * Long.BYTES;
@@ -87,7 +87,8 @@ public final class HostCodec {
                             readAll(body, PULSE_LENGTH).readByte(),
                             body.readLong(),
                             body.readBoolean(),
-                            body.readLong()));
+                            body.readLong(),
+                            body.readInt()));
                 default -> skipped++;
             }
         }
@@ -198,6 +199,7 @@ public final class HostCodec {
             frame.appendLong(pulse.epoch());
             frame.appendByte(pulse.notice() ? 1 : 0);
             frame.appendLong(pulse.groupId());
+            frame.appendInt(pulse.timeoutMs());
         } else {
             throw new AssertionError("no encoding for message type " + message.getClass());
         }

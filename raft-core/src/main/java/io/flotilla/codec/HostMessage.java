@@ -53,6 +53,7 @@ public sealed interface HostMessage {
      *
      * @param epoch starts at a random value in each process, and rises by one with each notice to the receiver
      * @param notice whether {@code groupId} names a group whose replica on the receiver must wake
+     * @param timeoutMs the silence after which the worker counts as lost
      */
-    record Pulse(int worker, long epoch, boolean notice, long groupId) implements HostMessage {}
+    record Pulse(int worker, long epoch, boolean notice, long groupId, int timeoutMs) implements HostMessage {}
 }

@@ -2,6 +2,7 @@ package io.flotilla.config;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.model.Membership;
+import io.flotilla.model.SharedValues;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,9 @@ public record GroupConfig(
      * The default byte threshold for snapshots: little disk space, but enough to amortize a snapshot of a small state.
      */
     public static final long DEFAULT_SNAPSHOT_AFTER_BYTES = 16L << 20;
+
+    private static final SharedValues<Map<Long, String>, Membership> MEMBERSHIPS =
+            new SharedValues<>(voters -> Membership.ofVoters(new TreeMap<>(voters)));
 
     public GroupConfig {
         if (replicaId < 1 && !(replicaId == JOINING && founders == null)) {
@@ -167,6 +171,6 @@ public record GroupConfig(
         if (founders == null) {
             throw new IllegalStateException("group " + groupId + " was configured without initial members");
         }
-        return Membership.ofVoters(new TreeMap<>(founders));
+        return MEMBERSHIPS.get(founders);
     }
 }

@@ -312,7 +312,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                         || drainer.hasWaiters()
                         || hibernation.hasBacklog(),
                 counters.load().isLoaded(),
-                hibernation.needsBeats());
+                hibernation.nextBeatNs());
     }
 
     @Override

@@ -82,6 +82,7 @@ public final class HostAssembly {
             this.status = new HostStatus(config.hostId(), engine, transport, lifecycle, replicas);
             events.connect(lifecycle, new GroupCallServer(requests, hostCalls));
             this.placement = config.placement() ? new HostPlacement(this, store.records()) : null;
+            store.releaseRecovered();
             startAgents(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
             if (running != null) {

@@ -4,9 +4,9 @@ import io.flotilla.HostListener;
 import io.flotilla.LeaderInfo;
 import io.flotilla.replica.ReplicaStatus;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -31,13 +31,13 @@ public final class HostLog implements HostListener {
     private final SortedSet<Long> won = new TreeSet<>();
     private final SortedSet<Long> lost = new TreeSet<>();
     private final SortedSet<Long> removed = new TreeSet<>();
-    /** Groups that cannot be served here. */
-    private final TreeMap<Long, Pause> pauses = new TreeMap<>();
+    private final SortedSet<Long> restored = new TreeSet<>();
+    /** Since when a group cannot be served here, oldest first, until that is logged. */
+    private final Map<Long, Long> unserved = new LinkedHashMap<>();
+    /** Groups that were logged as unserved, and still are. */
+    private final LongHashSet logged = new LongHashSet();
 
     private long lastNs;
-
-    /** @param worthALine that the group is ready is told when it is */
-    private record Pause(long sinceNs, boolean worthALine) {}
 
     public HostLog(String hostId, long nowNs) {
         this.hostId = hostId;
@@ -74,12 +74,21 @@ public final class HostLog implements HostListener {
     /** The status of a replica has changed. */
     void onStatus(long group, ReplicaStatus status, long nowNs) {
         if (!status.isReady() && !status.isRemoved() && !status.hasFailed()) {
-            pauses.computeIfAbsent(group, key -> new Pause(nowNs, false));
+            if (!logged.contains(group)) {
+                unserved.putIfAbsent(group, nowNs);
+            }
+            return;
+        }
+        unserved.remove(group);
+        if (logged.remove(group) && status.isReady()) {
+            restored.add(group);
         }
     }
 
     void onStopped(long group) {
         led.remove(group);
+        unserved.remove(group);
+        logged.remove(group);
     }
 
     /** Writes what has gathered, if it is time. */
@@ -104,25 +113,19 @@ public final class HostLog implements HostListener {
     }
 
     private void writePauses(long nowNs, Map<Long, ReplicaStatus> groups) {
-        SortedSet<Long> ready = new TreeSet<>();
         SortedSet<Long> waiting = new TreeSet<>();
-        for (Iterator<Map.Entry<Long, Pause>> it = pauses.entrySet().iterator(); it.hasNext(); ) {
-            Map.Entry<Long, Pause> entry = it.next();
-            Long group = entry.getKey(); // once it is removed, the entry may be that of the next
-            ReplicaStatus status = groups.get(group);
-            Pause pause = entry.getValue();
-            if (status == null || status.isReady() || status.isRemoved() || status.hasFailed()) {
-                it.remove();
-                if (pause.worthALine() && status != null && status.isReady()) {
-                    ready.add(group);
-                }
-            } else if (!pause.worthALine() && nowNs - pause.sinceNs() >= PATIENCE_NS) {
-                entry.setValue(new Pause(pause.sinceNs(), true));
-                waiting.add(group);
+        for (Iterator<Map.Entry<Long, Long>> it = unserved.entrySet().iterator(); it.hasNext(); ) {
+            Map.Entry<Long, Long> oldest = it.next();
+            if (nowNs - oldest.getValue() < PATIENCE_NS) {
+                break;
             }
+            waiting.add(oldest.getKey());
+            it.remove();
         }
-        if (!ready.isEmpty()) {
-            LOG.info("service restored for {}", named(ready));
+        logged.addAll(waiting);
+        if (!restored.isEmpty()) {
+            LOG.info("service restored for {}", named(restored));
+            restored.clear();
         }
         if (!waiting.isEmpty()) {
             ReplicaStatus first = groups.get(waiting.first());

@@ -24,11 +24,13 @@ import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.StoredReplica;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,7 +77,7 @@ public final class ReplicaCatalog {
     /** The replicas whose cleanup was pending when the host was opened. */
     private final List<ReplicaKey> uncleaned = new ArrayList<>();
 
-    private final Map<Long, Entry> entries = new TreeMap<>();
+    private final Long2ObjectHashMap<Entry> entries = new Long2ObjectHashMap<>();
     /** By group: the highest replica id that was removed from this host. */
     private final Map<Long, Long> removed = new TreeMap<>();
     /** Thousands of groups have few distinct initial memberships, so consecutive equal ones share one object. */
@@ -231,7 +233,14 @@ public final class ReplicaCatalog {
 
     /** All entries, ordered by group id. */
     synchronized List<Entry> all() {
-        return List.copyOf(entries.values());
+        return entries.values().stream()
+                .sorted(Comparator.comparingLong(entry -> entry.group.groupId()))
+                .toList();
+    }
+
+    /** Whether some replica was added to a running group. */
+    synchronized boolean anyJoined() {
+        return entries.values().stream().anyMatch(entry -> hasJoined(entry.group));
     }
 
     synchronized void put(Entry entry) {
@@ -246,7 +255,10 @@ public final class ReplicaCatalog {
     /** Replaces a replica by its tombstone. A newer replica of the group is not affected. */
     synchronized void onRemoved(ReplicaKey key) {
         removed.merge(key.groupId(), key.replicaId(), Math::max);
-        entries.computeIfPresent(key.groupId(), (groupId, entry) -> entry.key().equals(key) ? null : entry);
+        Entry entry = entries.get(key.groupId());
+        if (entry != null && entry.key().equals(key)) {
+            entries.remove(key.groupId());
+        }
     }
 
     /** Keeps the state of a stopped replica. {@code restart} is null if the replica failed. */

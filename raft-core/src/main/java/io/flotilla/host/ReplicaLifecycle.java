@@ -20,11 +20,11 @@ import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,7 +76,7 @@ public final class ReplicaLifecycle implements GroupEvents {
     private final StateCleanup cleanup;
     private final ReplicaRegistry replicas;
     private final Object lock = new Object();
-    private final Map<Long, Slot> slots = new TreeMap<>();
+    private final Long2ObjectHashMap<Slot> slots = new Long2ObjectHashMap<>();
     private volatile boolean closed;
 
     public ReplicaLifecycle(
@@ -470,18 +470,20 @@ public final class ReplicaLifecycle implements GroupEvents {
 
     /** Describes each pending or failed join. */
     List<String> joining() {
-        List<String> lines = new ArrayList<>();
+        Map<Long, String> lines = new TreeMap<>();
         synchronized (lock) {
             slots.forEach((group, slot) -> {
                 if (slot.joining != null && slot.stopped == null) {
-                    lines.add("group " + group
-                            + (slot.joinFailure == null
-                                    ? " has not added this host as a member yet"
-                                    : " could not be joined: " + slot.joinFailure));
+                    lines.put(
+                            group,
+                            "group " + group
+                                    + (slot.joinFailure == null
+                                            ? " has not added this host as a member yet"
+                                            : " could not be joined: " + slot.joinFailure));
                 }
             });
         }
-        return lines;
+        return List.copyOf(lines.values());
     }
 
     /** Refuses further starts and cancels those in progress. Returns false if it was called before. */

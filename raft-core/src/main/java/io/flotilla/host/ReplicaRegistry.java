@@ -37,7 +37,7 @@ public final class ReplicaRegistry {
     }
 
     void put(ReplicaHandle handle) {
-        long groupId = handle.config().groupId();
+        Long groupId = handle.config().groupId(); // boxed once for both maps
         synchronized (inOrder) {
             byGroup.put(groupId, handle);
             inOrder.put(groupId, handle);

@@ -69,7 +69,7 @@ public final class ReplicaStarter {
         this.engine = engine;
         this.catalog = catalog;
         this.machines = new MachineOpener(engine.snapshots(), config.directory().resolve("recovering"));
-        if (catalog.all().stream().anyMatch(entry -> ReplicaCatalog.hasJoined(entry.group))) {
+        if (catalog.anyJoined()) {
             engine.onJoined();
         }
     }
@@ -380,8 +380,8 @@ public final class ReplicaStarter {
     }
 
     private List<String> otherHosts(Membership initial) {
-        return initial.all().values().stream()
-                .filter(host -> !host.equals(config.hostId()))
-                .toList();
+        List<String> hosts = new ArrayList<>(initial.all().values());
+        hosts.removeIf(config.hostId()::equals);
+        return hosts;
     }
 }

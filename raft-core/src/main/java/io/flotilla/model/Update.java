@@ -94,12 +94,6 @@ public final class Update {
         leadershipChanged = false;
     }
 
-    /** Frees the capacity of the lists that grow under load. */
-    public void shrink() {
-        ((ArrayList<?>) messages).trimToSize();
-        ((ArrayList<?>) reads).trimToSize();
-    }
-
     /** Most are empty, and this runs in each round of each group. */
     private static void empty(List<?> list) {
         if (!list.isEmpty()) {

@@ -57,14 +57,13 @@ final class Election {
                         raft.log().lastTerm()));
     }
 
-    /** Answers a question about an election that has not begun; nothing changes here, not even the timer (thesis §9.6). */
+    /** Answers a pre-vote request without changing the term, the vote, the role or the timer (thesis §9.6). */
     void onPreVote(PreVote message) {
         if (isBoundByLease() || (message.term() > raft.term() && raft.isLeaderSettled())) {
             raft.ignore(message, "heard from a leader recently");
             return;
         }
-        boolean free = message.term() > raft.term() || (message.term() == raft.term() && mayVoteFor(message.from()));
-        boolean granted = free && raft.log().isUpToDate(message.lastIndex(), message.lastTerm());
+        boolean granted = isEligible(message);
         raft.outbox()
                 .sendAfterPersist(new PreVoteResponse(
                         raft.groupId(),
@@ -73,6 +72,9 @@ final class Election {
                         message.from(),
                         granted ? message.term() : raft.term(),
                         granted));
+        if (granted && message.from() < raft.selfId() && raft.role() instanceof PreCandidate rival) {
+            rival.withdraw();
+        }
     }
 
     /** Votes or refuses (thesis §3.4, §3.6.1). A learner votes too: it may be a voter that does not know it yet. */
@@ -97,6 +99,12 @@ final class Election {
         raft.outbox()
                 .sendAfterPersist(new VoteResponse(
                         raft.groupId(), raft.groupUid(), raft.selfId(), message.from(), raft.term(), granted));
+    }
+
+    /** Whether the sender's term and log allow this replica to vote for it. */
+    boolean isEligible(PreVote message) {
+        boolean free = message.term() > raft.term() || (message.term() == raft.term() && mayVoteFor(message.from()));
+        return free && raft.log().isUpToDate(message.lastIndex(), message.lastTerm());
     }
 
     private boolean mayVoteFor(long candidate) {

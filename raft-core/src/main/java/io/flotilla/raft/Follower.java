@@ -11,14 +11,15 @@ import io.flotilla.model.Message.ReplicateReject;
 import io.flotilla.model.Message.SnapshotOffer;
 import io.flotilla.model.Message.TimeoutNow;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Takes entries from the leader, and stands for election when it hears none (thesis §3.4, §3.5). */
 class Follower extends Role {
-    private final ForwardedReads reads;
+    /** Null until the first read, and while the replica is suspended. */
+    private @Nullable ForwardedReads reads;
 
     Follower(Raft raft) {
         super(raft);
-        reads = new ForwardedReads(raft);
     }
 
     @Override
@@ -33,7 +34,7 @@ class Follower extends Role {
 
     @Override
     void tell(Backlog backlog) {
-        backlog.add("reads_unplaced", reads.waiting());
+        backlog.add("reads_unplaced", reads == null ? 0 : reads.waiting());
     }
 
     @Override
@@ -89,7 +90,9 @@ class Follower extends Role {
                     + log.lastIndex() + ": entries were lost");
         }
         log.commitTo(message.commit());
-        reads.giveBackForgotten();
+        if (reads != null) {
+            reads.giveBackForgotten();
+        }
         raft().outbox()
                 .sendAfterPersist(new HeartbeatResponse(
                         raft().groupId(),
@@ -126,27 +129,45 @@ class Follower extends Role {
 
     @Override
     void onRead(long readId, int callers) {
-        reads.add(readId);
+        reads().add(readId);
     }
 
     @Override
     void onReadIndexResponse(ReadIndexResponse message) {
-        reads.answered(message);
+        reads().answered(message);
     }
 
     @Override
     boolean hasWork() {
-        return reads.hasUnsent();
+        return reads != null && reads.hasUnsent();
     }
 
     @Override
     void flush() {
-        reads.send();
+        if (reads != null) {
+            reads.send();
+        }
     }
 
     @Override
     void leave() {
-        reads.drop();
+        if (reads != null) {
+            reads.drop();
+        }
+    }
+
+    @Override
+    void shrink() {
+        if (reads != null && reads.waiting() == 0) {
+            reads = null;
+        }
+    }
+
+    private ForwardedReads reads() {
+        if (reads == null) {
+            reads = new ForwardedReads(raft());
+        }
+        return reads;
     }
 
     /** A leader has everything that is committed (thesis §3.6.3). One that has other entries there, or a log here that went back, is not followed. */

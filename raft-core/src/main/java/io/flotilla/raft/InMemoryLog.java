@@ -18,11 +18,13 @@ import java.util.List;
  */
 final class InMemoryLog {
     private static final int INITIAL_BLOCKS = 2;
+    private static final EntryBlock[] NO_BLOCKS = {};
+    private static final long[] NO_WRITES = {};
 
     private final long groupUid;
-    private EntryBlock[] blocks = new EntryBlock[INITIAL_BLOCKS];
+    private EntryBlock[] blocks = NO_BLOCKS;
     /** The write that carries the block in the same place; meaningless for unwritten ones. */
-    private long[] writeIds = new long[INITIAL_BLOCKS];
+    private long[] writeIds = NO_WRITES;
 
     /** Where the first block is; blocks are in [head, end). */
     private int head;
@@ -150,6 +152,14 @@ final class InMemoryLog {
         trimIdle(appliedIndex, neededFrom, keepBytes);
     }
 
+    /** Frees the arrays if no block is left. */
+    void shrink() {
+        if (end == 0) {
+            blocks = NO_BLOCKS;
+            writeIds = NO_WRITES;
+        }
+    }
+
     private void trimIdle(long appliedIndex, long neededFrom, long keepBytes) {
         while (idle < durable && blocks[idle].lastIndex() <= appliedIndex) {
             idleBytes += blocks[idle].length();
@@ -224,7 +234,7 @@ final class InMemoryLog {
     /** Moves the blocks to the front when half of the array is free, else doubles it. */
     private void makeRoom() {
         int live = end - head;
-        int capacity = live > blocks.length / 2 ? blocks.length * 2 : blocks.length;
+        int capacity = Math.max(INITIAL_BLOCKS, live > blocks.length / 2 ? blocks.length * 2 : blocks.length);
         EntryBlock[] newBlocks = new EntryBlock[capacity];
         long[] newWriteIds = new long[capacity];
         System.arraycopy(blocks, head, newBlocks, 0, live);

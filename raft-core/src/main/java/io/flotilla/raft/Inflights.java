@@ -1,17 +1,17 @@
 package io.flotilla.raft;
 
-import java.util.Arrays;
-
 /** The window of one member: Replicate messages sent and not acknowledged, oldest first. Grows to its limit only when used. */
 final class Inflights {
     private static final int INITIAL = 2;
+    private static final long[] NO_INDEXES = {};
+    private static final int[] NO_LENGTHS = {};
 
     private final int maxMessages;
     private final long maxBytes;
     /** Last index and length of each message, as a ring. */
-    private long[] lastIndexes = new long[INITIAL];
+    private long[] lastIndexes = NO_INDEXES;
 
-    private int[] lengths = new int[INITIAL];
+    private int[] lengths = NO_LENGTHS;
     private int start;
     private int count;
     private long bytes;
@@ -63,9 +63,18 @@ final class Inflights {
         bytes = 0;
     }
 
+    /** Frees the ring if it is empty. */
+    void shrink() {
+        if (count == 0) {
+            lastIndexes = NO_INDEXES;
+            lengths = NO_LENGTHS;
+            start = 0;
+        }
+    }
+
     private void grow() {
-        long[] newIndexes = Arrays.copyOf(lastIndexes, lengths.length * 2);
-        int[] newLengths = new int[lengths.length * 2];
+        long[] newIndexes = new long[Math.max(INITIAL, lengths.length * 2)];
+        int[] newLengths = new int[newIndexes.length];
         for (int i = 0; i < count; i++) {
             int slot = (start + i) & (lengths.length - 1);
             newIndexes[i] = lastIndexes[slot];

@@ -408,4 +408,14 @@ final class Leader extends Role {
         return new ProtocolError(
                 raft().name() + " is the leader of term " + raft().term() + ", but so is replica " + other);
     }
+
+    @Override
+    void shrink() {
+        for (int i = 0; i < raft().replicas().size(); i++) {
+            Progress progress = replication.progress(raft().replicas().idAt(i));
+            if (progress != null) {
+                progress.inflights().shrink();
+            }
+        }
+    }
 }

@@ -18,7 +18,7 @@ final class Outbox {
     /** More held messages than this mean a store that hangs: the oldest go, as if the network had lost them. */
     private static final int MAX_HELD = 4096;
 
-    private final Update update;
+    private final Update update = new Update();
     private final Durability durability;
     /** Promises of this round. */
     private final ArrayList<Message.AfterPersist> round = new ArrayList<>();
@@ -27,9 +27,13 @@ final class Outbox {
     /** Promises that wait for a write of any kind. */
     private final ArrayDeque<Held> heldForWrite = new ArrayDeque<>(2);
 
-    Outbox(Update update, Durability durability) {
-        this.update = update;
+    Outbox(Durability durability) {
         this.durability = durability;
+    }
+
+    /** The update into which messages are released. */
+    Update update() {
+        return update;
     }
 
     /** Sends with this round. The sender's own term must be durable; a {@link PreVote} only asks about another one. */
@@ -55,10 +59,6 @@ final class Outbox {
     /** How many promises wait for a write. */
     int held() {
         return heldForTerm.size() + heldForWrite.size();
-    }
-
-    void shrink() {
-        round.trimToSize();
     }
 
     /** True if a promise was made that {@link #flush} has not seen. */

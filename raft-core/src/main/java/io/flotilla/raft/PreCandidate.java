@@ -5,6 +5,8 @@ import io.flotilla.raft.Quorum.VoteResult;
 
 /** Asks whether an election could be won before it disturbs anybody (thesis §9.6). Its own answer counts at once: it promises nothing. */
 final class PreCandidate extends Contender {
+    private boolean withdrawn;
+
     PreCandidate(Raft raft) {
         super(raft);
     }
@@ -26,8 +28,22 @@ final class PreCandidate extends Contender {
         decide(tally().count(raft.selfId(), true));
     }
 
+    /**
+     * Gives up this pre-vote for that of a peer with a lower id. Two pre-candidates that grant each other's requests would
+     * both become candidates, and split the vote.
+     *
+     * <p>Safety: this is the same as losing the responses. Liveness: no request is refused, and the next timeout starts a
+     * new pre-vote.
+     */
+    void withdraw() {
+        withdrawn = true;
+    }
+
     @Override
     void onPreVoteResponse(PreVoteResponse message) {
+        if (withdrawn) {
+            return;
+        }
         if (message.granted() && message.term() != raft().term() + 1) {
             raft().ignore(message, "pre-vote is for another term");
             return;

@@ -38,12 +38,9 @@ final class Raft {
 
     private final RaftConfig config;
     private final RaftObserver observer;
-    private final Update update;
     private final Durability durability;
-    private final Outbox outbox;
     private final RaftLog log;
     private final ElectionTimer timer;
-    private final Election election;
     private final LeaseClock leaseClock = new LeaseClock();
 
     /** The membership in force, as the quorum arithmetic wants it. */
@@ -67,14 +64,18 @@ final class Raft {
     /** Time of the present step. */
     private long nowNs;
 
+    /** Created on demand, and dropped with its update while the replica is suspended. */
+    private @Nullable Outbox outbox;
+    /** The highest index that an update has released for applying. */
+    private long applyTo;
+
     private @Nullable Transfer transfer;
     /** Every member is known to have the log up to here. */
     private long matchedByAll;
 
-    Raft(RaftConfig config, InitialState start, RandomSource random, RaftObserver observer, Update update, long nowNs) {
+    Raft(RaftConfig config, InitialState start, RandomSource random, RaftObserver observer, long nowNs) {
         this.config = config;
         this.observer = observer;
-        this.update = update;
         this.nowNs = nowNs;
         MembershipLog memberships = new MembershipLog(start.memberships());
         indexed = memberships.current();
@@ -82,13 +83,11 @@ final class Raft {
         term = start.hardState().term();
         vote = start.hardState().vote();
         durability = new Durability(start.lastWriteId());
-        outbox = new Outbox(update, durability);
         log = new RaftLog(
                 start.terms(), memberships, config.groupUid(), start.hardState().commit(), start.appliedIndex());
         timer = new ElectionTimer(config.electionTimeoutNs(), random, nowNs);
-        election = new Election(this);
         role = passiveRole();
-        update.applyTo = log.applied();
+        applyTo = log.applied();
         Invariants.pointers(this);
     }
 
@@ -98,14 +97,14 @@ final class Raft {
         if (refusal != null) {
             ignore(message, refusal);
         } else if (message instanceof Removed) {
-            update.leftByRepair |= Repair.isBetween(message.term(), term);
-            update.removed |= !update.leftByRepair;
+            update().leftByRepair |= Repair.isBetween(message.term(), term);
+            update().removed |= !update().leftByRepair;
         } else if (replicas.positionOf(message.from()) < 0 && !isHeard(message)) {
             ignore(message, "from a non-member");
         } else if (message instanceof PreVote preVote) {
-            election.onPreVote(preVote);
+            election().onPreVote(preVote);
         } else if (message instanceof RequestVote requestVote) {
-            election.onRequestVote(requestVote);
+            election().onRequestVote(requestVote);
         } else if (message.term() < term) {
             onEarlierTerm(message);
         } else {
@@ -133,7 +132,7 @@ final class Raft {
         } else if (input instanceof LocalInput.Tick) {
             onTick();
         } else if (input instanceof LocalInput.Campaign) {
-            election.campaign(false);
+            election().campaign(false);
         } else if (input instanceof LocalInput.Resume && role.kind() != RoleKind.LEADER) {
             leaderHeardNs = now;
             timer.restart(now);
@@ -156,11 +155,11 @@ final class Raft {
     /** True if {@link #flush} would change the update. */
     boolean hasWork() {
         return role.hasWork()
-                || outbox.hasPromises()
-                || outbox.hasReleased()
+                || outbox().hasPromises()
+                || outbox().hasReleased()
                 || log.hasUnwritten()
                 || durability.isHardStateChanged()
-                || log.applyTo() > update.applyTo;
+                || log.applyTo() > applyTo;
     }
 
     /** Ends a round: what its steps add up to, its write, and the promises that may leave. */
@@ -171,8 +170,8 @@ final class Raft {
         if (durability.isHardStateChanged() || log.hasUnwritten()) {
             HardState hardState = durability.isHardStateChanged() ? new HardState(term, vote, log.commit()) : null;
             long writeId = durability.issue();
-            update.memberships = log.takeMemberships();
-            update.write = new LogWrite(
+            update().memberships = log.takeMemberships();
+            update().write = new LogWrite(
                     config.key(),
                     config.groupUid(),
                     writeId,
@@ -181,10 +180,11 @@ final class Raft {
                     log.memory().takeUnwritten(writeId),
                     log.takeCompaction());
         }
-        update.removed |= left && log.memberships().currentIndex() <= log.commit();
-        outbox.flush(term);
-        Invariants.check(log.applyTo() >= update.applyTo, "applyTo decreased", log.applyTo(), update.applyTo);
-        update.applyTo = log.applyTo();
+        update().removed |= left && log.memberships().currentIndex() <= log.commit();
+        outbox().flush(term);
+        Invariants.check(log.applyTo() >= applyTo, "applyTo decreased", log.applyTo(), applyTo);
+        applyTo = log.applyTo();
+        update().applyTo = applyTo;
         log.memory().trim(log.applied(), role.neededFrom(), config.cachedBytes(), log.applyTo(), config.waitingBytes());
         Invariants.pointers(this);
     }
@@ -292,7 +292,7 @@ final class Raft {
     }
 
     void endTransfer(long target, boolean success, String reason) {
-        update.transfer = new Update.TransferEnded(target, success, reason);
+        update().transfer = new Update.TransferEnded(target, success, reason);
     }
 
     /** Every member has the log up to {@code index}, durably; what was true once stays true. */
@@ -306,13 +306,13 @@ final class Raft {
 
     /** Tells another replica where its read may be served. */
     void answerRead(long asker, long requestId, long index) {
-        outbox.send(new ReadIndexResponse(groupId(), groupUid(), selfId(), asker, term, requestId, index));
+        outbox().send(new ReadIndexResponse(groupId(), groupUid(), selfId(), asker, term, requestId, index));
     }
 
     /** Tells an asker that its read is not served here, unless that would tell a term that is not durable. */
     void refuseRead(long asker, long requestId) {
         if (durability.isHardStateDurable()) {
-            outbox.send(new ReadIndexResponse(groupId(), groupUid(), selfId(), asker, term, requestId, 0));
+            outbox().send(new ReadIndexResponse(groupId(), groupUid(), selfId(), asker, term, requestId, 0));
         }
     }
 
@@ -341,11 +341,21 @@ final class Raft {
     }
 
     Outbox outbox() {
+        if (outbox == null) {
+            outbox = new Outbox(durability);
+        }
         return outbox;
     }
 
+    /** Frees the outbox, unless it holds messages. The update must be empty. */
+    void dropOutbox() {
+        if (outbox != null && outbox.held() == 0) {
+            outbox = null;
+        }
+    }
+
     Update update() {
-        return update;
+        return outbox().update();
     }
 
     ElectionTimer timer() {
@@ -353,7 +363,7 @@ final class Raft {
     }
 
     Election election() {
-        return election;
+        return new Election(this);
     }
 
     LeaseClock leaseClock() {
@@ -484,14 +494,14 @@ final class Raft {
     void tellRemoved(long replicaId) {
         if (durability.isHardStateDurable()) {
             long index = log.memberships().committedIndex(log.commit());
-            outbox.send(new Removed(groupId(), groupUid(), selfId(), replicaId, term, index));
+            outbox().send(new Removed(groupId(), groupUid(), selfId(), replicaId, term, index));
         }
     }
 
     /** A leader of an earlier term learns of this one, and so frees whoever is stuck between the two (etcd raft d4471b2). */
     private void onEarlierTerm(Message message) {
         if (message instanceof Replicate || message instanceof Heartbeat) {
-            outbox.sendAfterPersist(new HeartbeatResponse(groupId(), groupUid(), selfId(), message.from(), term, 0));
+            outbox().sendAfterPersist(new HeartbeatResponse(groupId(), groupUid(), selfId(), message.from(), term, 0));
         } else {
             ignore(message, "stale term");
         }
@@ -526,7 +536,7 @@ final class Raft {
     }
 
     private void announce() {
-        update.leadershipChanged = true;
+        update().leadershipChanged = true;
         observer.onLeadership(role.kind(), term, leaderId);
         Transfer underWay = transfer;
         if (underWay != null && leaderId != 0 && leaderId != selfId()) {

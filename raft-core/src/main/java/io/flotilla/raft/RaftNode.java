@@ -7,6 +7,7 @@ import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
 import io.flotilla.spi.RandomSource;
 import java.util.ArrayList;
@@ -22,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Behind it: {@link Raft} has the state and the roles, {@code RaftLog} the log, {@code Outbox} what may leave when.
  */
 public final class RaftNode {
-    private final Update update = new Update();
     private final Raft raft;
     /** The update was given out and not cleared since. */
     private boolean taken;
@@ -33,7 +33,7 @@ public final class RaftNode {
      * @throws ProtocolError if what it is to begin with contradicts itself: a state machine that is ahead of its log, for one
      */
     public RaftNode(RaftConfig config, InitialState start, RandomSource random, RaftObserver observer, long nowNs) {
-        raft = new Raft(config, start, random, observer, update, nowNs);
+        raft = new Raft(config, start, random, observer, nowNs);
     }
 
     /**
@@ -74,12 +74,16 @@ public final class RaftNode {
         clearTaken();
         raft.flush();
         taken = true;
-        return update;
+        return raft.update();
     }
 
     /** When a {@link LocalInput.Tick} is wanted; {@code Long.MAX_VALUE} for never. Cheap; may be early, never late. */
     public long nextDeadlineNs() {
         return raft.deadlineNs();
+    }
+
+    public ReplicaKey key() {
+        return raft.config().key();
     }
 
     /** What it is now. */
@@ -184,12 +188,15 @@ public final class RaftNode {
     /** Frees buffers. Call only after the last update was carried out. */
     public void shrink() {
         clearTaken();
-        update.shrink();
-        raft.outbox().shrink();
+        if (!hasUpdate()) {
+            raft.dropOutbox();
+        }
+        raft.role().shrink();
         // Entries that were kept for a member that is down can be read from the log store again.
         raft.log()
                 .memory()
                 .trim(raft.log().applied(), Long.MAX_VALUE, 0, raft.log().applyTo(), Long.MAX_VALUE);
+        raft.log().memory().shrink();
     }
 
     /** Whether this leader would change anything on learning that the member is unreachable. */
@@ -324,12 +331,13 @@ public final class RaftNode {
 
     private void clearTaken() {
         if (taken) {
-            update.clear();
+            raft.update().clear();
             taken = false;
         }
     }
 
     private boolean isFilled() {
+        Update update = raft.update();
         return !update.messages.isEmpty()
                 || !update.reads.isEmpty()
                 || !update.readsDropped.isEmpty()

@@ -104,6 +104,9 @@ abstract class Role {
     /** End of a round: says what the whole round adds up to. */
     void flush() {}
 
+    /** Frees buffers before the replica is suspended. */
+    void shrink() {}
+
     /** The role ends: gives back what waits in it. */
     void leave() {}
 

@@ -1,5 +1,7 @@
 package io.flotilla.raft;
 
+import java.util.Locale;
+
 /** The roles of a replica. */
 public enum RoleKind {
     FOLLOWER,
@@ -7,5 +9,12 @@ public enum RoleKind {
     CANDIDATE,
     LEADER,
     LEARNER,
-    WITNESS
+    WITNESS;
+
+    private final String words = name().toLowerCase(Locale.ROOT);
+
+    /** The name in lower case, as operators see it. */
+    public String words() {
+        return words;
+    }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.raft;
 
+import io.flotilla.model.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongPredicate;
@@ -65,5 +66,10 @@ public final class Suspension {
         return raft.role().kind() != RoleKind.LEADER
                 && raft.transferTarget() == 0
                 && raft.timer().isExpired(nowNs);
+    }
+
+    /** Whether this replica knows no leader, and must refuse the sender because that is behind in term or log. */
+    public boolean isBetterCandidate(Message.PreVote other) {
+        return raft.leaderId() == 0 && raft.canCampaign() && !raft.election().isEligible(other);
     }
 }

@@ -19,7 +19,6 @@ import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * what is in {@link PendingRequests}, what the state machine gets in {@link ApplyFeed}, what other threads see in {@link ReplicaHandle}.
  */
 public final class Replica extends Scheduled {
+
     private final ReplicaKey key;
     private final long groupUid;
     private final ReplicaHandle handle;
@@ -71,7 +71,7 @@ public final class Replica extends Scheduled {
      */
     public Replica(
             ReplicaHandle handle, RaftNode raft, ReplicaServices services, ProposalBatcher batcher, long firstReadId) {
-        this.key = handle.key();
+        this.key = raft.key();
         this.groupUid = handle.groupUid();
         this.handle = handle;
         this.raft = raft;
@@ -438,7 +438,9 @@ public final class Replica extends Scheduled {
 
     /** Tells every caller that waits here. */
     public void failPending(FlotillaException cause) {
-        requests().failAll(cause);
+        if (requests != null) {
+            requests.failAll(cause);
+        }
         snapshots.failAll(cause);
     }
 
@@ -472,7 +474,7 @@ public final class Replica extends Scheduled {
     /** Refreshes the words an operator sees. */
     public void publishStatus(long nowNs) {
         if (failure == null) {
-            String active = handle.isWitness() ? "witness" : raft.role().name().toLowerCase(Locale.ROOT);
+            String active = handle.isWitness() ? "witness" : raft.role().words();
             String role = recovering ? "installing" : active;
             String words = note;
             handle.publishRole(role, words != null ? words : raft.status(nowNs));

@@ -2,8 +2,11 @@ package io.flotilla.replica;
 
 /** A replica's timer and its places on the lists of its step worker. A base class, to save an object per replica. */
 public abstract class Scheduled {
-    private long timerId;
-    private long timerDeadlineNs = Long.MAX_VALUE;
+    // These four belong to the TimerWheel.
+    long timerDeadlineNs = Long.MAX_VALUE;
+    short timerBucket;
+    Scheduled nextTimer = this;
+    Scheduled previousTimer = this;
     /** On the worker's list of replicas where callers wait. */
     private boolean listedAsPending;
     /** On the worker's list of leaders whose commit index some member does not know. */
@@ -41,18 +44,8 @@ public abstract class Scheduled {
         return change;
     }
 
-    /** The worker's timer of this replica; 0 for none. */
-    public long timerId() {
-        return timerId;
-    }
-
+    /** {@code Long.MAX_VALUE} if the replica has no timer. */
     public long timerDeadlineNs() {
         return timerDeadlineNs;
-    }
-
-    /** Notes the worker's timer. */
-    public void setTimer(long id, long deadlineNs) {
-        timerId = id;
-        timerDeadlineNs = deadlineNs;
     }
 }

@@ -23,6 +23,8 @@ public final class SleepState {
     public boolean queued;
     /** The membership in which it last offered or agreed to sleep, so that others may rely on it; null if none do. */
     public @Nullable Membership sleptIn;
+    /** Whether it woke as a follower and has not heard from its leader since. */
+    public boolean awaitsLeader;
     /** Whether it has had a request since it started or woke. */
     public boolean used;
     /** While awake, the protocol time of its start, its waking or its last request; otherwise when it was suspended. */

@@ -31,6 +31,12 @@ public interface LogDb extends AutoCloseable {
     SortedMap<String, byte[]> records();
 
     /**
+     * Tells the store that {@link #recovered} and {@link #records} will not be called again, so that it can free their
+     * results. A host calls it once, at the end of opening. The default does nothing.
+     */
+    default void releaseRecovered() {}
+
+    /**
      * Writes the batch atomically and durably. After a normal return, the whole batch survives a crash. After an
      * exception, either nothing was written or the store is fenced.
      *

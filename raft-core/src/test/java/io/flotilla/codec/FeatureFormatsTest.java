@@ -87,7 +87,7 @@ class FeatureFormatsTest {
                 host("Destroyed", new HostMessage.Destroyed(GROUP, UID)),
                 host("Draining", new HostMessage.Draining(true)),
                 host("LeaderCount", new HostMessage.LeaderCount(258)),
-                host("Pulse", new HostMessage.Pulse(2, 5, true, GROUP)),
+                host("Pulse", new HostMessage.Pulse(2, 5, true, GROUP, 1000)),
                 request("Sleep", new HostRequest.Sleep(1, GROUP, UID, HostRequest.Sleep.Step.ACCEPT, 2, 3, 4), 0),
                 request("Reconfigure", new HostRequest.Reconfigure(0, GROUP, UID, 0, target, 5), 0),
                 request(

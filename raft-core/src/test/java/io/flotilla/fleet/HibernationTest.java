@@ -220,4 +220,34 @@ class HibernationTest {
         assertThat(fleet.host(2).health().ready()).isTrue();
         assertThat(counter(2, "replicas_asleep")).isEqualTo(groups + 1);
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 250, 500, 750})
+    void readsOnBothSurvivorsWaitOnlyUntilTheLeadersHostIsLost(int afterMs) {
+        fleet.stage.setDelays(5);
+        fleet.crash(1);
+        fleet.stage.runFor(afterMs + 10);
+
+        CompletableFuture<?> reads = CompletableFuture.allOf(
+                fleet.host(2).read(1, "count", TIMEOUT), fleet.host(3).read(1, "count", TIMEOUT));
+
+        assertThat(fleet.stage.runUntil(reads::isDone, 1_250 - afterMs)).isTrue();
+        fleet.await(reads);
+    }
+
+    @Test
+    void shortElectionTimeoutOnOneHostDoesNotWakeOtherGroups() {
+        for (int group = 2; group < 20; group++) { // on every step worker
+            fleet.host(2)
+                    .startReplica(
+                            GroupConfig.founding(group, 1, Map.of(1L, "h2")).withElectionTimeoutMs(250),
+                            CounterMachine.factory());
+        }
+        awaitAsleep(1, 2, 3);
+        long changes = counter(2, "leader_changes");
+
+        assertThat(fleet.stage.runUntil(() -> counter(2, "replicas_asleep") < 19, 10_000))
+                .isFalse();
+        assertThat(counter(2, "leader_changes")).isEqualTo(changes);
+    }
 }

@@ -169,7 +169,7 @@ class FaultTest {
     @Test
     void whoHearsNoLeaderStandsInTime() {
         int electionMs = 250;
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= 300; seed++) {
             Stage silent = new Stage(2, seed, EngineConfig.DEFAULT.withApplyWithStep(true));
             startBoth(silent, Map.of(1L, "h1", 2L, "h2"), electionMs);
             silent.runFor(1_000);

@@ -42,6 +42,7 @@ class HostLogTest {
         groups(0).forEach((group, status) -> log.onStatus(group, status, TimeUnit.SECONDS.toNanos(1)));
         log.write(TimeUnit.SECONDS.toNanos(1), groups(0));
         log.write(TimeUnit.SECONDS.toNanos(5), groups(0));
+        groups(2).forEach((group, status) -> log.onStatus(group, status, TimeUnit.SECONDS.toNanos(6)));
         log.write(TimeUnit.SECONDS.toNanos(7), groups(2));
         assertThat(lines.list)
                 .extracting(ILoggingEvent::getFormattedMessage)

@@ -7,15 +7,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.chaos.ProtocolNode;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.Message;
 import io.flotilla.model.Message.HeartbeatResponse;
 import io.flotilla.model.Message.PreVote;
 import io.flotilla.model.Message.PreVoteResponse;
 import io.flotilla.model.Message.ReplicateAck;
 import io.flotilla.model.Message.RequestVote;
 import io.flotilla.model.Message.VoteResponse;
+import io.flotilla.model.ReplicaKey;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Candidates and pre-candidates: who hears a leader of its term follows it at once, who hears nothing asks again (thesis §3.4). */
 class ContenderTest {
@@ -154,5 +158,33 @@ class ContenderTest {
                 .hasSize(1);
         node.sync();
         assertThat(Solo.sent(node, VoteResponse.class)).singleElement().matches(VoteResponse::granted);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, PRE_CANDIDATE", "3, 1, CANDIDATE", "1, 0, CANDIDATE"})
+    void preCandidateWithdrawsOnlyForAnEligiblePeerWithALowerId(long from, long lastIndex, RoleKind expected) {
+        RaftConfig first = Solo.config(true, true);
+        long group = first.key().groupId();
+        RaftConfig second = new RaftConfig(
+                new ReplicaKey(group, 2),
+                first.groupUid(),
+                Solo.TIMEOUT,
+                true,
+                true,
+                first.maxInflightBytes(),
+                first.maxInflightMessages(),
+                first.maxMessageBytes(),
+                first.cachedBytes(),
+                true);
+        ProtocolNode node = Solo.node(second, 3, 0, new HardState(1, 0, 0), 1);
+        node.step(new LocalInput.Campaign());
+
+        node.step(new Message.PreVote(group, first.groupUid(), from, 2, 2, lastIndex, lastIndex));
+
+        assertThat(Solo.sent(node, Message.PreVoteResponse.class))
+                .singleElement()
+                .matches(response -> response.granted() == (lastIndex == 1));
+        node.step(new Message.PreVoteResponse(group, first.groupUid(), 3, 2, 2, true));
+        assertThat(node.raft().role()).isEqualTo(expected);
     }
 }

@@ -40,4 +40,19 @@ class LmdbLogDbTest extends LogDbContract {
             assertThat(store.records().get(longest)).hasSize(5 << 20);
         }
     }
+
+    @Test
+    void storeWorksAfterItsRecoveredStateIsReleased() throws Exception {
+        WriteBatch batch = new WriteBatch();
+        batch.records().add(new WriteBatch.RecordWrite("key", new byte[3]));
+        Path path = directory.resolve("released");
+        try (LogDb store = LmdbLogDb.factory().open(path)) {
+            store.releaseRecovered();
+            store.save(batch);
+            assertThatThrownBy(store::records).hasMessageContaining("released");
+        }
+        try (LogDb store = LmdbLogDb.factory().open(path)) {
+            assertThat(store.records().get("key")).hasSize(3);
+        }
+    }
 }

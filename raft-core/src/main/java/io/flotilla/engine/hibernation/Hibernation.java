@@ -48,8 +48,6 @@ public final class Hibernation implements SleepPolicy {
     private final ElectionPacer pacer = new ElectionPacer();
     private final Long2ObjectHashMap<Offer> offers = new Long2ObjectHashMap<>();
     private long nextOfferId;
-    /** The shortest election timeout of any replica so far. A host that is silent for this long is lost. */
-    private long hostTimeoutNs = Long.MAX_VALUE;
 
     /** @param seed a random number that tells this worker from all others, and from its earlier runs */
     public Hibernation(
@@ -192,19 +190,37 @@ public final class Hibernation implements SleepPolicy {
                     && message.term() <= replica.raft().term()) {
                 return false;
             }
-            if (message.from() != replica.raft().leaderId()) {
-                wake(replica);
-            } else {
-                groups.resume(replica);
-                if (message instanceof Message.PreVote) {
-                    groups.input(replica, new LocalInput.LeaderLost()); // it has restarted or stepped down
-                }
-            }
+            wakeFor(replica, message);
+        }
+        if (pacer.hasBacklog()
+                && replica.raft().leaderId() == 0
+                && message instanceof Message.Replicate
+                && message.from() == firstCandidate(replica)) {
+            pacer.onPeerProgress(timers.protocolNowNs());
+        }
+        if (replica.sleep().awaitsLeader && message.from() == replica.raft().leaderId()) {
+            replica.sleep().awaitsLeader = false;
         }
         if (message instanceof Message.ReadIndexRequest) {
             replica.sleep().onRequest(timers.protocolNowNs());
         }
         return true;
+    }
+
+    private void wakeFor(Replica replica, Message message) {
+        if (message.from() == replica.raft().leaderId()) {
+            groups.resume(replica);
+            if (message instanceof Message.PreVote) {
+                groups.input(replica, new LocalInput.LeaderLost()); // it has restarted or stepped down
+            }
+        } else {
+            wake(replica);
+        }
+        if (message instanceof Message.PreVote preVote
+                && replica.raft().suspension().isBetterCandidate(preVote)) {
+            // The sender's pacer has admitted an election for this group, which the sender is unlikely to win.
+            groups.input(replica, new LocalInput.ElectionDue());
+        }
     }
 
     @Override
@@ -215,6 +231,7 @@ public final class Hibernation implements SleepPolicy {
             groups.input(replica, new LocalInput.LeaderLost());
         } else if (!leaderHost.isEmpty()) {
             send(replica, leaderHost, Sleep.Step.WAKE, 0); // or this replica would time out on a healthy leader
+            replica.sleep().awaitsLeader = true;
         }
     }
 
@@ -274,17 +291,37 @@ public final class Hibernation implements SleepPolicy {
         }
     }
 
-    /** Whether {@link #beat} has work. */
-    public boolean needsBeats() {
-        return !pulses.isEmpty();
+    /** The protocol time from which {@link #beat} has work; {@code Long.MAX_VALUE} for never. */
+    public long nextBeatNs() {
+        return pulses.nextDeadlineNs(timers.protocolNowNs());
     }
 
-    /** Called once per heartbeat interval. A host whose log store has stalled goes silent, so that its groups wake. */
+    /** Called at most once per heartbeat interval. A host with a stalled log store goes silent, so its groups wake. */
     public void beat(boolean storeStalled) {
         if (!storeStalled) {
-            pulses.sendPulses();
+            pulses.sendPulses(timers.protocolNowNs(), timers.heartbeatPeriodNs());
         }
-        pulses.expire(timers.protocolNowNs(), hostTimeoutNs).forEach(this::doubt);
+        for (String host : pulses.expire(timers.protocolNowNs())) {
+            electWithout(host);
+            doubt(host);
+        }
+    }
+
+    /** A follower that woke while its leader's host was already silent need not wait out a second timeout. */
+    private void electWithout(String lostHost) {
+        List<Replica> orphans = new ArrayList<>();
+        for (int i = 0; i < groups.count(); i++) {
+            Replica replica = groups.get(i);
+            if (replica.sleep().awaitsLeader && replica.failure() == null && lostHost.equals(leaderHost(replica))) {
+                orphans.add(replica);
+            }
+        }
+        for (Replica orphan : orphans) {
+            if (admitElection(orphan)) {
+                groups.input(orphan, new LocalInput.LeaderLost());
+                groups.input(orphan, new LocalInput.ElectionDue());
+            }
+        }
     }
 
     /** Queues every sleeping replica that relies on the host. */
@@ -298,7 +335,7 @@ public final class Hibernation implements SleepPolicy {
         if (replica.sleep().phase == Phase.ASLEEP
                 && (leads ? replica.memberOn(host) != 0 : host.equals(leaderHost(replica)))) {
             replica.sleep().phase = Phase.UNSURE;
-            pacer.enqueue(replica, !leads && campaignsFirst(replica));
+            pacer.enqueue(replica, !leads && campaignsFirst(replica), timers.protocolNowNs());
         }
     }
 
@@ -306,10 +343,7 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onStarted(Replica replica) {
-        hostTimeoutNs = Math.min(hostTimeoutNs, replica.electionTimeoutNs());
-        if (pacer.hasBacklog()) {
-            park(replica);
-        }
+        pulses.limitTimeout(replica.handle().config().electionTimeoutMs());
     }
 
     @Override
@@ -327,20 +361,22 @@ public final class Hibernation implements SleepPolicy {
     private void park(Replica replica) {
         groups.input(replica, new LocalInput.LeaderLost());
         groups.suspend(replica, Phase.PARKED);
-        pacer.enqueue(replica, campaignsFirst(replica));
+        pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());
     }
 
-    /** The group id picks one live voter to go first, which spreads the leaders and avoids split votes. */
     private boolean campaignsFirst(Replica replica) {
+        return firstCandidate(replica) == replica.key().replicaId();
+    }
+
+    /** The group id picks one live voter to go first, which spreads the leaders and avoids split votes; 0 for none. */
+    private long firstCandidate(Replica replica) {
         List<Long> voters = new ArrayList<>();
         replica.raft().membership().voters().forEach((id, host) -> {
             if (!pulses.isLost(host)) {
                 voters.add(id);
             }
         });
-        return !voters.isEmpty()
-                && voters.get(Math.floorMod(replica.key().groupId(), voters.size()))
-                        == replica.key().replicaId();
+        return voters.isEmpty() ? 0 : voters.get(Math.floorMod(replica.key().groupId(), voters.size()));
     }
 
     /** Whether replicas are queued, so that {@link #admitQueued} must be called soon. */

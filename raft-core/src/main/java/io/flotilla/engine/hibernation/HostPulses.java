@@ -6,24 +6,35 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Liveness between hosts, in place of the heartbeats of sleeping groups. Owned by one step worker.
  *
- * <p>Each worker sends its peers one pulse per heartbeat interval. A replica that stops cannot speak for itself, so its
- * worker sends a notice and raises its epoch. A receiver that sees any unexpected epoch has missed a notice, or the
- * sender has restarted; it then checks every group that relies on that host. So no message needs to be reliable.
+ * <p>Each worker sends its peers three pulses per timeout, which is the shortest election timeout of its replicas. The
+ * pulse carries the timeout, because the receiver's own groups may use other ones.
+ *
+ * <p>When a replica stops, its worker sends a notice and raises its epoch. A receiver that sees an unexpected epoch has
+ * missed a notice, or the sender has restarted; it then checks every group that relies on that host. So no message needs
+ * to be reliable.
  */
 final class HostPulses {
+    private static final int PULSES_PER_TIMEOUT = 3;
+
     /** The pulses of one worker of a peer. */
     private static final class Source {
         long epoch;
-        long heardNs;
+        long expiresNs;
     }
 
     private static final class Peer {
         final Map<Integer, Source> sources = new TreeMap<>();
         long sentEpoch;
+        /** When it is due for a pulse; null for at once. */
+        @Nullable
+        Long pulseAtNs;
+
         /** One of its workers went silent, and none has been heard since. */
         boolean lost;
 
@@ -36,6 +47,8 @@ final class HostPulses {
     private final long firstEpoch;
     private final Outbound outbound;
     private final Map<String, Peer> peers = new TreeMap<>();
+    /** 0 until the worker has had a replica. It sends no pulses before that. */
+    private int timeoutMs;
 
     HostPulses(int worker, long firstEpoch, Outbound outbound) {
         this.worker = worker;
@@ -43,8 +56,26 @@ final class HostPulses {
         this.outbound = outbound;
     }
 
-    boolean isEmpty() {
-        return peers.isEmpty();
+    /** Lowers this worker's timeout to that of a new replica. */
+    void limitTimeout(int electionTimeoutMs) {
+        if (timeoutMs == 0 || electionTimeoutMs < timeoutMs) {
+            timeoutMs = electionTimeoutMs;
+            peers.values().forEach(peer -> peer.pulseAtNs = null);
+        }
+    }
+
+    /** When a pulse must be sent or a peer expires; {@code Long.MAX_VALUE} for never. */
+    long nextDeadlineNs(long nowNs) {
+        long next = Long.MAX_VALUE;
+        for (Peer peer : peers.values()) {
+            if (timeoutMs > 0) {
+                next = Math.min(next, peer.pulseAtNs == null ? nowNs : peer.pulseAtNs);
+            }
+            for (Source source : peer.sources.values()) {
+                next = Math.min(next, source.expiresNs);
+            }
+        }
+        return next;
     }
 
     /** Returns this worker's epoch for a host, which is sent pulses from now on. */
@@ -72,12 +103,18 @@ final class HostPulses {
         Peer peer = peer(host);
         peer.sentEpoch++;
         if (!peer.lost) {
-            outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, true, groupId));
+            outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, true, groupId, timeoutMs));
         }
     }
 
-    void sendPulses() {
-        peers.forEach((host, peer) -> outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, false, 0)));
+    /** Sends the pulses that are due. Called once per {@code periodNs}, so they become due that much earlier. */
+    void sendPulses(long nowNs, long periodNs) {
+        peers.forEach((host, peer) -> {
+            if (timeoutMs > 0 && (peer.pulseAtNs == null || nowNs - peer.pulseAtNs >= 0)) {
+                peer.pulseAtNs = nowNs + TimeUnit.MILLISECONDS.toNanos(timeoutMs) / PULSES_PER_TIMEOUT - periodNs;
+                outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, false, 0, timeoutMs));
+            }
+        });
     }
 
     /** Returns false if a notice was missed or the sender has restarted. */
@@ -90,16 +127,16 @@ final class HostPulses {
             peer.sources.put(pulse.worker(), source);
         }
         source.epoch = pulse.epoch();
-        source.heardNs = nowNs;
+        source.expiresNs = nowNs + TimeUnit.MILLISECONDS.toNanos(pulse.timeoutMs());
         peer.lost = false;
         return expected;
     }
 
-    /** Returns the hosts with a worker that has just been silent for {@code timeoutNs}. */
-    List<String> expire(long nowNs, long timeoutNs) {
+    /** Returns the hosts with a worker that has just been silent for its timeout. */
+    List<String> expire(long nowNs) {
         List<String> lost = new ArrayList<>(0);
         peers.forEach((host, peer) -> {
-            if (peer.sources.values().removeIf(source -> nowNs - source.heardNs >= timeoutNs)) {
+            if (peer.sources.values().removeIf(source -> nowNs - source.expiresNs >= 0)) {
                 peer.lost = true;
                 lost.add(host);
             }

@@ -68,6 +68,7 @@ public final class ActiveReplicas {
         SleepState state = replica.sleep();
         state.phase = SleepState.Phase.AWAKE;
         state.used = false;
+        state.awaitsLeader = false;
         state.sinceNs = timers.protocolNowNs();
         state.position = replicas.size();
         replicas.add(replica);

@@ -4,11 +4,10 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
 import io.flotilla.replica.Replica;
+import io.flotilla.replica.TimerWheel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.agrona.DeadlineTimerWheel;
-import org.agrona.collections.Long2ObjectHashMap;
 
 /**
  * A timer wheel for replica deadlines, and a few periodic tasks that the replicas share. Owned by the step worker.
@@ -20,17 +19,11 @@ import org.agrona.collections.Long2ObjectHashMap;
  * election deadlines are postponed by the delay, so that a process pause does not start an election.
  */
 public final class Timers {
-    private static final long WHEEL_TICK_NS = 1L << 23;
-    /**
-     * A quarter of a second: a timer is looked at in passing a few times before it is due. The wheel has room for as many timers
-     * in every tick as the fullest one ever had, so ticks are memory.
-     */
-    private static final int WHEEL_TICKS = 32;
+    private static final long WHEEL_TICK_NS = TimerWheel.TICK_NS;
 
     /** Deadlines that are so many beats away are looked at in the turn of a beat. */
     private static final int FAR_BEATS = 2;
 
-    private static final int EXPIRIES_PER_TURN = 65_536;
     /** The commit index that rode on nothing is told after this long. */
     private static final long COMMIT_PERIOD_NS = 10_000_000L;
     /** How exactly callers' deadlines are kept. */
@@ -68,9 +61,9 @@ public final class Timers {
     }
 
     private final long heartbeatPeriodNs;
-    private final DeadlineTimerWheel wheel;
+    private final TimerWheel wheel;
     private final List<Replica> fired = new ArrayList<>();
-    private final Long2ObjectHashMap<Replica> byTimer = new Long2ObjectHashMap<>();
+
     /** Timers that are not at a beat: the wheel is looked at in every tick while there are any. */
     private int nearTimers;
 
@@ -90,7 +83,7 @@ public final class Timers {
 
     public Timers(EngineConfig config, long nowNs) {
         heartbeatPeriodNs = TimeUnit.MILLISECONDS.toNanos(config.heartbeatIntervalMs());
-        wheel = new DeadlineTimerWheel(TimeUnit.NANOSECONDS, nowNs, WHEEL_TICK_NS, WHEEL_TICKS);
+        wheel = new TimerWheel(nowNs);
         this.nowNs = nowNs;
         protocolNowNs = nowNs;
         lastTurnEndNs = nowNs;
@@ -112,6 +105,10 @@ public final class Timers {
     /** Time as the protocol sees it. */
     public long protocolNowNs() {
         return protocolNowNs;
+    }
+
+    public long heartbeatPeriodNs() {
+        return heartbeatPeriodNs;
     }
 
     /** A write is on its way to the store. */
@@ -170,10 +167,8 @@ public final class Timers {
             worker.compact();
         }
         if (now - wheelAtNs >= 0) {
-            while (wheel.currentTickTime() - now <= 0 && wheel.timerCount() > 0) {
-                work += wheel.poll(now, (unit, time, timerId) -> fire(timerId), EXPIRIES_PER_TURN);
-            }
-            wheel.currentTickTime(now);
+            wheel.expire(now, owner -> fire((Replica) owner));
+            work += fired.size();
             tick(groups);
             wheelAtNs = nearTimers > 0 ? now + WHEEL_TICK_NS : heartbeatAtNs;
         }
@@ -182,16 +177,12 @@ public final class Timers {
 
     /** Timers of replicas; each has one at most. */
     int count() {
-        return byTimer.size();
+        return wheel.count();
     }
 
-    private boolean fire(long timerId) {
-        Replica replica = byTimer.remove(timerId);
-        if (replica != null) {
-            forget(replica);
-            fired.add(replica);
-        }
-        return true;
+    private void fire(Replica replica) {
+        disarm(replica);
+        fired.add(replica);
     }
 
     /** Runs outside the wheel's poll, because parking a replica arms and cancels timers. */
@@ -219,9 +210,7 @@ public final class Timers {
         disarm(replica);
         boolean far = deadline - protocolNowNs > FAR_BEATS * heartbeatPeriodNs;
         long at = far ? beatBefore(deadline) - WHEEL_TICK_NS : deadline;
-        long timerId = wheel.scheduleTimer(at);
-        byTimer.put(timerId, replica);
-        replica.setTimer(timerId, at);
+        wheel.add(replica, at);
         if (!isAtBeat(at)) {
             nearTimers++;
             wheelAtNs = Math.min(wheelAtNs, protocolNowNs + WHEEL_TICK_NS);
@@ -230,15 +219,9 @@ public final class Timers {
 
     void disarm(Replica replica) {
         if (replica.timerDeadlineNs() != Long.MAX_VALUE) {
-            wheel.cancelTimer(replica.timerId());
-            byTimer.remove(replica.timerId());
-            forget(replica);
+            nearTimers -= isAtBeat(replica.timerDeadlineNs()) ? 0 : 1;
+            wheel.remove(replica);
         }
-    }
-
-    private void forget(Replica replica) {
-        nearTimers -= isAtBeat(replica.timerDeadlineNs()) ? 0 : 1;
-        replica.setTimer(0, Long.MAX_VALUE);
     }
 
     private long beatBefore(long timeNs) {
@@ -251,8 +234,10 @@ public final class Timers {
     }
 
     /** When the worker must run again by itself. Asked once, at the end of a turn that found nothing to do. */
-    public long nextDeadlineNs(ActiveReplicas groups, boolean callersWait, boolean loaded, boolean beats) {
-        long next = beats ? heartbeatAtNs : Long.MAX_VALUE;
+    public long nextDeadlineNs(ActiveReplicas groups, boolean callersWait, boolean loaded, long beatFromNs) {
+        long next = beatFromNs == Long.MAX_VALUE
+                ? beatFromNs
+                : Math.max(heartbeatAtNs, beatBefore(beatFromNs + heartbeatPeriodNs - 1));
         if (!groups.leaders().isEmpty()) {
             next = Math.min(next, heartbeatAtNs);
             if (groups.leaders().anyCommitLagging()) {
@@ -265,7 +250,7 @@ public final class Timers {
         if (groups.count() + groups.suspended() > 0 || loaded) {
             next = Math.min(next, statusAtNs);
         }
-        if (wheel.timerCount() > 0) {
+        if (wheel.count() > 0) {
             next = Math.min(next, wheelAtNs);
         }
         plannedNs = next == Long.MAX_VALUE ? next : next + lostNs;

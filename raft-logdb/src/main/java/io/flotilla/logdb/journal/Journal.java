@@ -14,10 +14,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores write batches in an {@link OrderedStore} and reads them back. Each batch is one transaction, which frees dead
@@ -60,8 +62,10 @@ final class Journal {
     private final List<Chunk> freed = new ArrayList<>();
     private final List<Chunk> written = new ArrayList<>();
     private final List<ReplicaLog> freedMentions = new ArrayList<>();
-    private final List<RecoveredLog> recovered;
-    private final SortedMap<String, byte[]> records;
+    /** Null once released, as is {@link #records}. */
+    private volatile @Nullable List<RecoveredLog> recovered;
+
+    private volatile @Nullable SortedMap<String, byte[]> records;
     private long nextSequence;
     private long commitCount;
 
@@ -95,11 +99,16 @@ final class Journal {
     }
 
     List<RecoveredLog> recovered() {
-        return recovered;
+        return Objects.requireNonNull(recovered, "the recovered logs were released");
     }
 
     SortedMap<String, byte[]> records() {
-        return records;
+        return Objects.requireNonNull(records, "the recovered records were released");
+    }
+
+    void releaseRecovered() {
+        recovered = null;
+        records = null;
     }
 
     /**

@@ -56,6 +56,11 @@ public final class JournalLogDb implements LogDb {
     }
 
     @Override
+    public void releaseRecovered() {
+        journal.releaseRecovered();
+    }
+
+    @Override
     public void save(WriteBatch batch) throws LogDbException {
         synchronized (writing) {
             commit(batch);
