@@ -60,8 +60,8 @@
     <flotilla.named.tests>false</flotilla.named.tests>
     <!-- Set by the profiles of later JDKs. -->
     <flotilla.lint.later/>
-    <!-- One compiler: the second would take more processor time than a test's short life gives back. -->
-    <flotilla.test.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g -XX:+EnableDynamicAgentLoading -ea</flotilla.test.flags>
+    <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time. -->
+    <flotilla.test.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms1g -Xmx1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+EnableDynamicAgentLoading -ea</flotilla.test.flags>
   </properties>
 
   <dependencyManagement>
@@ -75,7 +75,7 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-logdb</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-micrometer</artifactId><version>${project.version}</version></dependency>
-      <!-- Agrona: buffers, queues, agents, the timer wheel. -->
+      <!-- Agrona: buffers, queues, agents, primitive collections. -->
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <!-- slf4j: the logging facade; the user chooses what is behind it. -->
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
@@ -188,6 +188,9 @@
             <arg>-J-Dsun.misc.unsafe.memory.access=allow</arg>
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
+            <arg>-J-Xms1g</arg>
+            <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
+            <arg>-J-XX:+UseTransparentHugePages</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
