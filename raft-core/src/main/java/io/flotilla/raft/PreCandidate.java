@@ -32,7 +32,7 @@ final class PreCandidate extends Contender {
      * Gives up this pre-vote for that of a peer with a lower id. Two pre-candidates that grant each other's requests would
      * both become candidates, and split the vote.
      *
-     * <p>Safety: this is the same as losing the responses. Liveness: no request is refused, and the next timeout starts a
+     * <p>Safety: this is the same as losing the grants. Liveness: no request is refused, and the next timeout starts a
      * new pre-vote.
      */
     void withdraw() {
@@ -41,9 +41,6 @@ final class PreCandidate extends Contender {
 
     @Override
     void onPreVoteResponse(PreVoteResponse message) {
-        if (withdrawn) {
-            return;
-        }
         if (message.granted() && message.term() != raft().term() + 1) {
             raft().ignore(message, "pre-vote is for another term");
             return;
@@ -53,7 +50,11 @@ final class PreCandidate extends Contender {
 
     private void decide(VoteResult result) {
         switch (result) {
-            case WON -> raft().becomeCandidate(false).ask();
+            case WON -> {
+                if (!withdrawn) {
+                    raft().becomeCandidate(false).ask();
+                }
+            }
             case LOST -> raft().becomeFollower(raft().term(), 0);
             case PENDING -> {}
         }
