@@ -37,6 +37,11 @@ class LmdbView implements OrderedStore.Read {
     }
 
     @Override
+    public void prefetch(DirectBuffer value, int offset, int length) {
+        ReadAhead.request(value, offset, length);
+    }
+
+    @Override
     public void scan(DirectBuffer from, int keyLength, OrderedStore.Visitor visitor) throws LogDbException {
         keyPart.wrap(from, 0, keyLength);
         try (Cursor<DirectBuffer> cursor = dbi.openCursor(txn)) {

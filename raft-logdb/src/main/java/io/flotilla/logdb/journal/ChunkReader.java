@@ -33,10 +33,12 @@ final class ChunkReader {
         this.key = key;
     }
 
-    /** Reads the head of the chunk at {@code sequence}. */
+    /** Reads the head of the chunk at {@code sequence}, and prefetches its blocks. */
     void readHead(OrderedStore.Read txn, long sequence) throws LogDbException {
         JournalLayout.chunkKey(key, sequence);
-        parseHead(valueOf(txn, sequence), sequence);
+        DirectBuffer value = valueOf(txn, sequence);
+        txn.prefetch(value, 0, value.capacity());
+        parseHead(value, sequence);
     }
 
     /** Takes the head out of a chunk's first value and checks it. */
@@ -139,6 +141,7 @@ final class ChunkReader {
         if (offset < 0 || here < 0) {
             throw corrupt(sequence, "a value that reaches byte " + offset, value.capacity());
         }
+        txn.prefetch(value, offset, here);
         value.getBytes(offset, to, at, here);
         int done = here;
         for (int number = 1; done < length; number++) {
@@ -157,6 +160,7 @@ final class ChunkReader {
                 || value.getLong(JournalLayout.CONTINUATION_SEQUENCE, LE) != sequence) {
             throw corrupt(sequence + number, "continuation " + number + " of chunk " + sequence, "something else");
         }
+        txn.prefetch(value, JournalLayout.CONTINUATION_HEAD_LENGTH, piece);
         value.getBytes(JournalLayout.CONTINUATION_HEAD_LENGTH, to, at, piece);
         return piece;
     }

@@ -341,6 +341,13 @@ public final class CommitFileStore implements OrderedStore {
         }
 
         @Override
+        public void prefetch(DirectBuffer value, int offset, int length) {
+            if (view != null) {
+                view.prefetch(value, offset, length);
+            }
+        }
+
+        @Override
         public void scan(DirectBuffer from, int keyLength, Visitor visitor) {
             throw OverlayView.scansNothing();
         }
@@ -395,6 +402,11 @@ public final class CommitFileStore implements OrderedStore {
         @Override
         public @Nullable DirectBuffer get(DirectBuffer key, int keyLength) throws LogDbException {
             return txn.get(key, keyLength);
+        }
+
+        @Override
+        public void prefetch(DirectBuffer value, int offset, int length) {
+            txn.prefetch(value, offset, length);
         }
 
         @Override

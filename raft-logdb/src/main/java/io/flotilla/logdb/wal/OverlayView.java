@@ -27,6 +27,11 @@ record OverlayView(PendingChanges waiting, OrderedStore.Read behind) implements 
     }
 
     @Override
+    public void prefetch(DirectBuffer value, int offset, int length) {
+        behind.prefetch(value, offset, length);
+    }
+
+    @Override
     public void scan(DirectBuffer from, int keyLength, OrderedStore.Visitor visitor) {
         throw scansNothing();
     }
