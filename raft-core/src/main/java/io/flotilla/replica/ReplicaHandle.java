@@ -12,7 +12,6 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.rsm.ReplicaMachine;
-import java.util.Collections;
 import java.util.SortedMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +43,7 @@ public final class ReplicaHandle {
     private volatile long commitIndex;
     private volatile long lastIndex;
     /** How far each member is, where this replica leads. */
-    private volatile SortedMap<Long, Long> matched = Collections.emptySortedMap();
+    private volatile MatchIndexes matched = MatchIndexes.NONE;
     /** That the state machine hangs, in words; by whoever watches user code. */
     private volatile @Nullable String stuck;
 
@@ -197,7 +196,7 @@ public final class ReplicaHandle {
                 machine.appliedIndex(),
                 first,
                 words(),
-                matched);
+                matched.toMap());
     }
 
     /** How it stands, in words; that its state machine hangs before anything else. */
@@ -288,15 +287,13 @@ public final class ReplicaHandle {
         status = status.withLeader(leader);
         changed();
         if (leader.replicaId() != config.replicaId()) {
-            matched = Collections.emptySortedMap();
+            matched = MatchIndexes.NONE;
         }
     }
 
-    /** How far each member is; empty unless the replica leads. Handed over. */
+    /** How far each member is; empty unless the replica leads. */
     void publishMatched(SortedMap<Long, Long> nowMatched) {
-        if (!nowMatched.equals(matched)) {
-            matched = Collections.unmodifiableSortedMap(nowMatched);
-        }
+        matched = nowMatched.isEmpty() ? MatchIndexes.NONE : new MatchIndexes(nowMatched);
     }
 
     void publishIndexes(long first, long commit, long last) {
