@@ -24,6 +24,7 @@ public final class ScaleBench {
     private static final int BUSY = 48;
 
     private static final int WINDOW = 256;
+    private static final int PAIRS = 4;
     private static final int SAMPLES = 200;
     private static final long TIMEOUT_MS = 180_000;
     private static final byte[] PAYLOAD = new byte[16];
@@ -84,13 +85,10 @@ public final class ScaleBench {
 
     private void firstStart() throws InterruptedException {
         try (Cluster cluster = open()) {
-            start(cluster, 0, BUSY);
-            Leaders.spread(cluster, BUSY, TIMEOUT_MS);
-            line.put("writes_per_s_alone", throughput(cluster));
-            line.put("first_leaders_ms", start(cluster, BUSY, total));
+            line.put("first_leaders_ms", start(cluster, total));
             awaitAsleep(cluster);
             line.put("heap_kb_per_replica", Meter.heapAfterCollection() / 1024.0 / total / Target.REPLICAS);
-            line.put("writes_per_s_beside_idle", throughput(cluster));
+            compareThroughput(cluster);
             line.put("asleep_write_p50_us", medianWriteUs(cluster));
             line.put("awake_write_p50_us", medianWriteUs(cluster));
             awaitAsleep(cluster);
@@ -106,7 +104,7 @@ public final class ScaleBench {
     private void restartAndFail() throws InterruptedException {
         long beginNs = System.nanoTime();
         try (Cluster cluster = open()) {
-            start(cluster, 0, total);
+            start(cluster, total);
             line.put("restart_leaders_ms", millisSince(beginNs));
             awaitAsleep(cluster);
             failOver(cluster);
@@ -140,23 +138,44 @@ public final class ScaleBench {
                         .count());
     }
 
-    /** Starts the groups {@code [from, to)}, and returns the milliseconds until all have a leader. */
-    private static long start(Cluster cluster, int from, int to) throws InterruptedException {
+    /** Starts {@code count} groups, and returns the milliseconds until all have a leader. */
+    private static long start(Cluster cluster, int count) throws InterruptedException {
         long beginNs = System.nanoTime();
-        cluster.startGroups(from, to - from, UnaryOperator.identity(), cluster.inMemory());
-        if (!Leaders.await(cluster, to, TIMEOUT_MS)) {
+        cluster.startGroups(0, count, UnaryOperator.identity(), cluster.inMemory());
+        if (!Leaders.await(cluster, count, TIMEOUT_MS)) {
             throw new IllegalStateException("not every group has a leader");
         }
         return millisSince(beginNs);
     }
 
-    private long throughput(Cluster cluster) throws InterruptedException {
+    /**
+     * Alternates the load between {@code cluster} and three other hosts that have only the busy groups. Two measurements
+     * in sequence would not be comparable, because the machine's speed drifts and a new log store needs no compaction.
+     */
+    private void compareThroughput(Cluster cluster) throws InterruptedException {
+        try (Cluster control = Cluster.open(
+                directory.resolve("control"), Target.REPLICAS, EngineConfig.forThisMachine(), Wiring.real())) {
+            start(control, BUSY);
+            Leaders.spread(control, BUSY, TIMEOUT_MS);
+            Leaders.spread(cluster, BUSY, TIMEOUT_MS);
+            throughput(control, 4 * measuredMs); // warms up the JIT compiler and the log stores
+            throughput(cluster, 4 * measuredMs);
+            long alone = 0;
+            long beside = 0;
+            for (int pair = 0; pair < PAIRS; pair++) {
+                alone += throughput(control, measuredMs);
+                beside += throughput(cluster, measuredMs);
+            }
+            line.put("writes_per_s_alone", alone / PAIRS).put("writes_per_s_beside_idle", beside / PAIRS);
+        }
+    }
+
+    private static long throughput(Cluster cluster, long durationMs) throws InterruptedException {
         try (Load load = new Load(cluster, BUSY, PAYLOAD.length, false)) {
             load.open(WINDOW, 0);
-            Thread.sleep(3 * measuredMs); // starting the idle groups deoptimizes the write path
             long beginNs = System.nanoTime();
             load.measure(true);
-            Thread.sleep(measuredMs);
+            Thread.sleep(durationMs);
             load.measure(false);
             long tookMs = millisSince(beginNs);
             load.stop(TIMEOUT_MS);
