@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * what is in {@link PendingRequests}, what the state machine gets in {@link ApplyFeed}, what other threads see in {@link ReplicaHandle}.
  */
 public final class Replica extends Scheduled {
-
     private final ReplicaKey key;
     private final long groupUid;
     private final ReplicaHandle handle;

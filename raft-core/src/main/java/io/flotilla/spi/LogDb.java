@@ -32,7 +32,8 @@ public interface LogDb extends AutoCloseable {
 
     /**
      * Tells the store that {@link #recovered} and {@link #records} will not be called again, so that it can free their
-     * results. A host calls it once, at the end of opening. The default does nothing.
+     * results and throw {@link IllegalStateException} from them. A host calls it once, at the end of opening. The
+     * default does nothing.
      */
     default void releaseRecovered() {}
 

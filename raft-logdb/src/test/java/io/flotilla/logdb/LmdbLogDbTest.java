@@ -49,7 +49,9 @@ class LmdbLogDbTest extends LogDbContract {
         try (LogDb store = LmdbLogDb.factory().open(path)) {
             store.releaseRecovered();
             store.save(batch);
-            assertThatThrownBy(store::records).hasMessageContaining("released");
+            assertThatThrownBy(store::records)
+                    .isInstanceOf(IllegalStateException.class)
+                    .hasMessageContaining("released");
         }
         try (LogDb store = LmdbLogDb.factory().open(path)) {
             assertThat(store.records().get("key")).hasSize(3);

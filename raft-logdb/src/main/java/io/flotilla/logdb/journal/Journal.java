@@ -14,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedMap;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
@@ -99,11 +98,18 @@ final class Journal {
     }
 
     List<RecoveredLog> recovered() {
-        return Objects.requireNonNull(recovered, "the recovered logs were released");
+        return requireUnreleased(recovered);
     }
 
     SortedMap<String, byte[]> records() {
-        return Objects.requireNonNull(records, "the recovered records were released");
+        return requireUnreleased(records);
+    }
+
+    private static <T> T requireUnreleased(@Nullable T value) {
+        if (value == null) {
+            throw new IllegalStateException("the recovered state was released; reopen the store to read it again");
+        }
+        return value;
     }
 
     void releaseRecovered() {
