@@ -5,6 +5,8 @@ use_example ondisk "the on-disk examples"
 program=("$java" "${flags[@]}" -Xmx512m -XX:+UseSerialGC -cp "$classpath")
 # On few processors the optimizing compiler costs several JVMs more than it saves them.
 [ "$(getconf _NPROCESSORS_ONLN)" -gt 3 ] || program+=(-XX:TieredStopAtLevel=1)
+# Huge pages reduce TLB misses. The JVM rejects the flag on other systems, and warns if the kernel has them turned off.
+! grep -qsF '[madvise]' /sys/kernel/mm/transparent_hugepage/enabled || program+=(-XX:+UseTransparentHugePages)
 program+=(-Dio.netty.leakDetection.level=disabled)
 package=io.flotilla.example.ondisk
 servers=()
