@@ -23,6 +23,8 @@ import io.flotilla.FlotillaException;
  * @param maxBytesInMemory the limit on bytes of unapplied proposals across all groups, at least 2 MiB; further
  *     proposals fail with {@link FlotillaException.Busy}
  * @param hibernation whether idle groups stop their heartbeats; a group does so only if all its hosts allow it
+ * @param maxElections the limit on concurrent elections per step worker, at least 1; other groups wait for their turn,
+ *     unless they have a request
  */
 public record EngineConfig(
         int stepWorkers,
@@ -36,7 +38,10 @@ public record EngineConfig(
         int cachedBytesPerGroup,
         int stuckAfterMs,
         long maxBytesInMemory,
-        boolean hibernation) {
+        boolean hibernation,
+        int maxElections) {
+    private static final int DEFAULT_MAX_ELECTIONS = 256;
+
     /** Fixed settings for a small server, with one step worker. See {@link #forThisMachine}. */
     public static final EngineConfig DEFAULT =
             new EngineConfig(1, 2, 2, true, false, 100, 8 << 20, 256, 1 << 20, 10_000, 256L << 20);
@@ -55,6 +60,37 @@ public record EngineConfig(
                 "maxInflightBytes must be at least " + Limits.MAX_FRAME_BYTES + ", not " + maxInflightBytes);
         require(maxInflightMessages >= 1, "maxInflightMessages must be at least 1, not " + maxInflightMessages);
         require(cachedBytesPerGroup >= 0, "cachedBytesPerGroup must not be negative: " + cachedBytesPerGroup);
+        require(maxElections >= 1, "maxElections must be at least 1, not " + maxElections);
+    }
+
+    /** Creates settings with the default {@code maxElections}, 256. */
+    public EngineConfig(
+            int stepWorkers,
+            int applyWorkers,
+            int readWorkers,
+            boolean hostOnEventLoop,
+            boolean applyWithStep,
+            int heartbeatIntervalMs,
+            int maxInflightBytes,
+            int maxInflightMessages,
+            int cachedBytesPerGroup,
+            int stuckAfterMs,
+            long maxBytesInMemory,
+            boolean hibernation) {
+        this(
+                stepWorkers,
+                applyWorkers,
+                readWorkers,
+                hostOnEventLoop,
+                applyWithStep,
+                heartbeatIntervalMs,
+                maxInflightBytes,
+                maxInflightMessages,
+                cachedBytesPerGroup,
+                stuckAfterMs,
+                maxBytesInMemory,
+                hibernation,
+                DEFAULT_MAX_ELECTIONS);
     }
 
     /** Creates settings with hibernation on. */
@@ -115,7 +151,30 @@ public record EngineConfig(
                 cachedBytesPerGroup,
                 stuckAfterMs,
                 maxBytesInMemory,
-                value);
+                value,
+                maxElections);
+    }
+
+    /**
+     * Returns a copy with the given {@code maxElections}.
+     *
+     * @throws FlotillaException.InvalidRequest if {@code limit} is less than 1
+     */
+    public EngineConfig withMaxElections(int limit) {
+        return new EngineConfig(
+                stepWorkers,
+                applyWorkers,
+                readWorkers,
+                hostOnEventLoop,
+                applyWithStep,
+                heartbeatIntervalMs,
+                maxInflightBytes,
+                maxInflightMessages,
+                cachedBytesPerGroup,
+                stuckAfterMs,
+                maxBytesInMemory,
+                hibernation,
+                limit);
     }
 
     /** Returns a copy with the given {@code applyWithStep}. */
@@ -156,7 +215,8 @@ public record EngineConfig(
                 cachedBytesPerGroup,
                 stuckMs,
                 maxBytesInMemory,
-                hibernation);
+                hibernation,
+                maxElections);
     }
 
     /** Returns a copy with the given {@code maxBytesInMemory}. */
@@ -173,7 +233,8 @@ public record EngineConfig(
                 cachedBytesPerGroup,
                 stuckAfterMs,
                 bytes,
-                hibernation);
+                hibernation,
+                maxElections);
     }
 
     private static void require(boolean holds, String message) {

@@ -164,8 +164,8 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         this.early = new DeferredRequests(lifecycle, groups, userCode, timers, elsewhere::adopt);
         BootstrapConflicts others = new BootstrapConflicts(groups, lifecycle, timers, outbound);
         this.orphans = new RemovalProbe(context.transport(), groups, outbound, timers.nowNs());
-        this.hibernation = new Hibernation(
-                config.hibernation(), number, context.random().nextLong(), groups, timers, outbound, context.pins());
+        this.hibernation =
+                new Hibernation(config, number, context.random().nextLong(), groups, timers, outbound, context.pins());
         groups.setPolicy(hibernation);
         this.frames = new FrameDelivery(groups, forwarding, lifecycle, downloads, deletion, others, hibernation);
         this.peerEvents = new PeerEvents(number, context.pins(), outbound, elsewhere, orphans, frames);

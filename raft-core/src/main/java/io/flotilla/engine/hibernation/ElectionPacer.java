@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * admitted when another has finished, so the rate follows the speed of the hosts. Owned by the worker.
  */
 final class ElectionPacer {
-    private static final int MAX_ADMITTED = 256;
     /** The longest that {@link #later} waits for peers that are making progress, in election timeouts. */
     private static final int MAX_DEFERRAL = 60;
 
@@ -25,6 +24,7 @@ final class ElectionPacer {
         }
     }
 
+    private final int maxAdmitted;
     private final List<Admitted> admitted = new ArrayList<>();
     private final ArrayDeque<Replica> first = new ArrayDeque<>();
     private final ArrayDeque<Replica> later = new ArrayDeque<>();
@@ -33,13 +33,17 @@ final class ElectionPacer {
     /** When {@link #later} was last empty. */
     private long laterSinceNs;
 
+    ElectionPacer(int maxAdmitted) {
+        this.maxAdmitted = maxAdmitted;
+    }
+
     boolean hasBacklog() {
         return !first.isEmpty() || !later.isEmpty();
     }
 
     /** Admits an election now, if there is room and nobody is queued. */
     boolean tryAdmit(Replica replica, long nowNs) {
-        if (hasBacklog() || admitted.size() >= MAX_ADMITTED) {
+        if (hasBacklog() || admitted.size() >= maxAdmitted) {
             return false;
         }
         return admitted.add(new Admitted(replica, true, nowNs + replica.electionTimeoutNs()));
@@ -63,7 +67,7 @@ final class ElectionPacer {
     /** Passes queued replicas to {@code wake} while there is room. Those that have woken in the meantime are dropped. */
     void admit(long nowNs, Consumer<Replica> wake) {
         admitted.removeIf(each -> each.isOver(nowNs));
-        while (admitted.size() < MAX_ADMITTED
+        while (admitted.size() < maxAdmitted
                 && (!first.isEmpty() || (!later.isEmpty() && isDue(later.element(), nowNs)))) {
             Replica replica = first.isEmpty() ? later.remove() : first.remove();
             SleepState state = replica.sleep();

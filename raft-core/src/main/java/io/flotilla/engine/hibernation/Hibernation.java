@@ -3,6 +3,7 @@ package io.flotilla.engine.hibernation;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest.Sleep;
+import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
@@ -45,20 +46,21 @@ public final class Hibernation implements SleepPolicy {
     private final Outbound outbound;
     private final PeerIncarnations peers;
     private final HostPulses pulses;
-    private final ElectionPacer pacer = new ElectionPacer();
+    private final ElectionPacer pacer;
     private final Long2ObjectHashMap<Offer> offers = new Long2ObjectHashMap<>();
     private long nextOfferId;
 
     /** @param seed a random number that tells this worker from all others, and from its earlier runs */
     public Hibernation(
-            boolean enabled,
+            EngineConfig config,
             int worker,
             long seed,
             ActiveReplicas groups,
             Timers timers,
             Outbound outbound,
             PeerIncarnations peers) {
-        this.enabled = enabled;
+        this.enabled = config.hibernation();
+        this.pacer = new ElectionPacer(config.maxElections());
         this.groups = groups;
         this.timers = timers;
         this.outbound = outbound;
