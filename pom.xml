@@ -58,6 +58,13 @@
     <flotilla.jvm.flags>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</flotilla.jvm.flags>
     <!-- True where the command line names the tests: then the other executions of Surefire, which would run the same ones, do not. -->
     <flotilla.named.tests>false</flotilla.named.tests>
+    <!-- JUnit and jqwik tags that a run leaves out. The profile "long" runs those tests. -->
+    <excludedGroups>long</excludedGroups>
+    <!-- The profiles "skip-tests" and "quick" override the next four properties to turn the static checks off. -->
+    <flotilla.unchecked>false</flotilla.unchecked>
+    <flotilla.unchecked.marker.phase>none</flotilla.unchecked.marker.phase>
+    <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</flotilla.errorprone>
+    <maven.compiler.fork>true</maven.compiler.fork>
     <!-- Set by the profiles of later JDKs. -->
     <flotilla.lint.later/>
     <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time. -->
@@ -172,10 +179,25 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Writes target/.unchecked before anything is compiled without checks: see the profile "after-unchecked-build". -->
+            <id>unchecked-marker</id>
+            <phase>${flotilla.unchecked.marker.phase}</phase>
+            <goals><goal>copy-resources</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <resources><resource><directory>${maven.multiModuleProjectDirectory}/.mvn/marker</directory></resource></resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
-          <fork>true</fork>
           <showWarnings>true</showWarnings>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-try,-requires-automatic,-requires-transitive-automatic${flotilla.lint.later}</arg>
@@ -183,7 +205,7 @@
             <arg>-parameters</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</arg>
+            <arg>${flotilla.errorprone}</arg>
             <!-- As for tests. -->
             <arg>-J-Dsun.misc.unsafe.memory.access=allow</arg>
             <arg>-J-XX:TieredStopAtLevel=1</arg>
@@ -250,6 +272,7 @@
           <detectJavaApiLink>false</detectJavaApiLink>
           <detectOfflineLinks>false</detectOfflineLinks>
           <legacyMode>true</legacyMode>
+          <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option><option>-J-XX:+UseSerialGC</option></additionalJOptions>
           <doctitle>Flotilla</doctitle>
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
           <!-- Internal packages. -->
@@ -270,7 +293,12 @@
           </java>
         </configuration>
         <executions>
-          <execution><id>format</id><phase>process-sources</phase><goals><goal>check</goal></goals></execution>
+          <execution>
+            <id>format</id>
+            <phase>process-sources</phase>
+            <goals><goal>check</goal></goals>
+            <configuration><skip>${flotilla.unchecked}</skip></configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>
@@ -331,8 +359,32 @@
       </build>
     </profile>
     <profile>
-      <!-- A normal build discards the classes of a launch build, so that Error Prone sees every source file. -->
-      <id>after-launch</id>
+      <!-- -DskipTests builds every artifact, without the formatter, Error Prone and NullAway. -->
+      <id>skip-tests</id>
+      <activation><property><name>skipTests</name><value>true</value></property></activation>
+      <properties>
+        <flotilla.unchecked>true</flotilla.unchecked>
+        <flotilla.unchecked.marker.phase>initialize</flotilla.unchecked.marker.phase>
+        <flotilla.errorprone/>
+        <maven.compiler.fork>false</maven.compiler.fork>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -B test -Pquick -pl MODULE -am -Dtest=CLASS runs one test class, without the formatter, Error Prone and NullAway. -->
+      <id>quick</id>
+      <properties>
+        <flotilla.unchecked>true</flotilla.unchecked>
+        <flotilla.unchecked.marker.phase>initialize</flotilla.unchecked.marker.phase>
+        <flotilla.errorprone/>
+        <maven.compiler.fork>false</maven.compiler.fork>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <maven.source.skip>true</maven.source.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A build with static checks first deletes the classes of a build without them, so that Error Prone sees every source file. -->
+      <id>after-unchecked-build</id>
       <activation>
         <property><name>!flotilla.launch</name></property>
         <file><exists>${basedir}/target/.unchecked</exists></file>
@@ -347,6 +399,7 @@
                 <phase>initialize</phase>
                 <goals><goal>clean</goal></goals>
                 <configuration>
+                  <skip>${flotilla.unchecked}</skip>
                   <excludeDefaultDirectories>true</excludeDefaultDirectories>
                   <filesets>
                     <fileset>
@@ -383,13 +436,25 @@
       <!-- Tests that the command line names run once, whatever they are. -->
       <id>named-tests</id>
       <activation><property><name>test</name></property></activation>
-      <properties><flotilla.named.tests>true</flotilla.named.tests></properties>
+      <properties>
+        <flotilla.named.tests>true</flotilla.named.tests>
+        <excludedGroups/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Runs only the tests tagged "long", which other runs leave out. -->
+      <id>long</id>
+      <properties>
+        <groups>long</groups>
+        <excludedGroups/>
+      </properties>
     </profile>
     <profile>
       <!-- The simulation's long form alone; raft-core says what it takes. -->
       <id>sim</id>
       <properties>
         <test>SimulationCampaign</test>
+        <excludedGroups/>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <flotilla.named.tests>true</flotilla.named.tests>
       </properties>

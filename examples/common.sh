@@ -40,7 +40,7 @@ use_example() {
   mkdir -p "$module/target"
   touch "$stamp.new" # what changes during the build is built next time
   local log=$module/target/build.log started=$SECONDS
-  # The marker makes the next normal build recompile the module with all checks (profile after-launch).
+  # The marker makes the next normal build recompile the module with all checks (profile after-unchecked-build).
   for each in "${sources[@]}" raft-core/micrometer examples/kv/client; do
     mkdir -p "$root/$each/target"
     touch "$root/$each/target/.unchecked"
