@@ -84,6 +84,11 @@ final class Replicas {
         return outgoing;
     }
 
+    /** Whether the replica is a voter or witness of the incoming (or only) configuration. */
+    boolean isIncoming(long id) {
+        return contains(incoming, positionOf(id));
+    }
+
     /** True if the member at {@code position} counts in decisions, in either configuration. */
     boolean decides(int position) {
         return contains(incoming, position) || contains(outgoing, position);

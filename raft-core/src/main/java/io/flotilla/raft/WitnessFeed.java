@@ -13,6 +13,12 @@ import java.util.List;
  * argument is unchanged. It never leads, so its log is never copied. It receives only entries that are durable on a full
  * replica. While a second full replica keeps up, it receives only entries that both have: otherwise the leader could
  * fail with the only copy of a committed payload, and nobody could be elected until it returned.
+ *
+ * <p>Liveness across membership changes. A witness refuses to vote for a shorter log, so each of its entries must be on
+ * a full voter that stays in the group. From the joint entry on, only copies on voters of the new configuration count,
+ * and so a leader that is leaving does not count its own. Earlier entries are covered too: a group has no more
+ * witnesses than voters, so the quorum that commits the joint entry includes a full voter of the new configuration. Every
+ * later commit needs such a voter as well, so waiting for one blocks nothing.
  */
 final class WitnessFeed {
     private static final byte[] NO_PAYLOAD = {};
@@ -21,25 +27,44 @@ final class WitnessFeed {
 
     /** The last index that a witness may receive now. */
     static long limit(Raft raft, Replication replication) {
+        long first = isStayingVoter(raft, raft.selfId()) ? raft.log().durableIndex() : highestMatch(raft, replication);
         long second = secondCopy(raft, replication, raft.nowNs());
-        long durable = raft.log().durableIndex();
-        return Math.max(raft.log().commit(), second < 0 ? durable : Math.min(durable, second));
+        return Math.max(raft.log().commit(), second < 0 ? first : Math.min(first, second));
     }
 
-    /** The highest index stored by another full voter that keeps up; -1 if none does. */
+    /**
+     * The highest index that has a second copy on the staying full voters that keep up; -1 if fewer than two keep up. A
+     * leader that stays counts as the first copy.
+     */
     static long secondCopy(Raft raft, Replication replication, long nowNs) {
         Replicas replicas = raft.replicas();
-        long highest = -1;
+        long first = isStayingVoter(raft, raft.selfId()) ? Long.MAX_VALUE : -1;
+        long second = -1;
         for (int i = 0; i < replicas.size(); i++) {
             Progress progress = replication.progress(replicas.idAt(i));
             if (progress != null
-                    && replicas.decides(i)
-                    && !replicas.isWitness(progress.id())
+                    && isStayingVoter(raft, progress.id())
                     && progress.isInSyncSince(nowNs - raft.config().electionTimeoutNs())) {
-                highest = Math.max(highest, progress.match());
+                second = Math.max(second, Math.min(first, progress.match()));
+                first = Math.max(first, progress.match());
             }
         }
+        return second;
+    }
+
+    /** The highest index stored by a staying full voter other than the leader. */
+    private static long highestMatch(Raft raft, Replication replication) {
+        long highest = 0;
+        for (long id : raft.membership().voters().keySet()) {
+            Progress progress = replication.progress(id);
+            highest = progress == null ? highest : Math.max(highest, progress.match());
+        }
         return highest;
+    }
+
+    /** Whether the replica is a full voter of the incoming (or only) configuration. */
+    private static boolean isStayingVoter(Raft raft, long id) {
+        return raft.replicas().isIncoming(id) && !raft.replicas().isWitness(id);
     }
 
     /** Returns the entries of {@code blocks} up to {@code limit}, without the payloads of commands. */

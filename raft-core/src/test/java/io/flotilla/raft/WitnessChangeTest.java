@@ -1,0 +1,90 @@
+package io.flotilla.raft;
+
+import static io.flotilla.chaos.ProtocolCluster.ELECTION_TIMEOUT_NS;
+import static io.flotilla.chaos.ProtocolCluster.GROUP_UID;
+import static io.flotilla.chaos.ProtocolCluster.stores;
+import static io.flotilla.chaos.ProtocolCluster.voters;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.chaos.Checks;
+import io.flotilla.chaos.DurableImage;
+import io.flotilla.chaos.ProtocolCluster;
+import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.LocalInput;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
+import io.flotilla.model.Message;
+import io.flotilla.testkit.SeededRandom;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Full replicas 1 and 2, and witness 3. The leader, 1, stops being a voter, and its handover is lost. */
+class WitnessChangeTest {
+    /** Too large to share a message with a membership entry. */
+    private static final String LARGE_COMMAND = "x".repeat(70_000);
+
+    private final ProtocolCluster cluster = new ProtocolCluster();
+
+    WitnessChangeTest() {
+        Membership membership = new Membership(
+                        new TreeMap<>(Map.of(1L, "host-1", 2L, "host-2")),
+                        new TreeMap<>(),
+                        new TreeMap<>(Map.of(3L, "host-3")),
+                        new TreeSet<>())
+                .withFeatures(new GroupFeatures(GroupFeatures.WITNESSES, 0, false));
+        for (long id = 1; id <= 3; id++) {
+            cluster.add(new ProtocolNode(
+                    ProtocolCluster.config(id),
+                    membership,
+                    new DurableImage(GROUP_UID),
+                    new SeededRandom(id),
+                    Checks.NONE));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void remainingFullVoterCanWinAfterTheLeaderLeaves(boolean staysAsLearner) {
+        cluster.campaign(1);
+        RaftNode leader = cluster.node(1).raft();
+        SortedMap<String, MemberSpec> target = voters(2);
+        target.put("host-3", MemberSpec.witness(""));
+        if (staysAsLearner) {
+            target.put("host-1", MemberSpec.learner(""));
+        }
+        cluster.lose(message -> message instanceof Message.TimeoutNow);
+        cluster.node(1).step(new LocalInput.Reconfigure(target, stores(1, 2, 3)));
+        runUntil(leader::isTransferring);
+
+        cluster.lose(message -> message instanceof Message.Replicate && message.to() == 2);
+        runUntil(() -> !leader.membership().isJoint());
+        cluster.propose(1, LARGE_COMMAND);
+        cluster.run(2 * ELECTION_TIMEOUT_NS); // replica 2 no longer counts as keeping up
+        cluster.lose(message -> message.to() == 2 && hasCommands(message));
+        runUntil(() -> leader.role() != RoleKind.LEADER);
+        cluster.isolate(1);
+        cluster.run(5 * ELECTION_TIMEOUT_NS);
+
+        assertThat(cluster.node(2).raft().role()).isEqualTo(RoleKind.LEADER);
+        assertThat(cluster.node(2).raft().hasCommittedInTerm()).isTrue();
+    }
+
+    private static boolean hasCommands(Message message) {
+        return message instanceof Message.Replicate append
+                && append.blocks().stream().anyMatch(block -> block.kind() == EntryKind.COMMAND);
+    }
+
+    private void runUntil(BooleanSupplier condition) {
+        for (int i = 0; i < 100 && !condition.getAsBoolean(); i++) {
+            cluster.run(ProtocolCluster.HEARTBEAT_NS);
+        }
+        assertThat(condition.getAsBoolean()).isTrue();
+    }
+}
