@@ -6,7 +6,10 @@ package io.flotilla.raft;
  * <p>Safety argument. Let a round be sent at time T or later, and be answered by a quorum.
  *
  * <ol>
- *   <li>Only voters that had durably stored the current, committed membership before T count, so each knows the duration D.
+ *   <li>A voter counts only if, before T, it had durably stored both the current, committed membership and an entry of the
+ *       leader's term. The membership alone is not enough: a voter obeys the last membership in its log, and uncommitted
+ *       entries of an older term could follow the matching prefix and shorten the lease. No such entry can follow one of
+ *       the leader's term, so the duration in force on each voter that counts is the leader's, D.
  *   <li>Each received the round after T, and votes for nobody for D after that, even across a restart ({@link LeaseClock}).
  *   <li>The leader votes only after stepping down, which discards this object. Any membership entry revokes the lease.
  *   <li>Every election quorum therefore contains a replica that refuses until T + D. The lease ends at T + 0.9 D, which
@@ -62,9 +65,13 @@ final class LeaderLease {
         informed = new boolean[raft.replicas().size()];
         for (int i = 0; i < informed.length; i++) {
             Progress progress = replication.progress(raft.replicas().idAt(i));
-            informed[i] = progress == null
-                    || progress.match() >= raft.log().memberships().currentIndex();
+            informed[i] = progress == null || hasCurrentMembershipInForce(progress.match());
         }
+    }
+
+    /** Whether a log that matches the leader's up to {@code match} must end in the leader's membership. */
+    private boolean hasCurrentMembershipInForce(long match) {
+        return match >= raft.log().memberships().currentIndex() && raft.log().termAt(match) == raft.term();
     }
 
     /** Extends the lease if a quorum has answered the renewal. */
