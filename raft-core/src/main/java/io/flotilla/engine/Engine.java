@@ -19,6 +19,7 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SaveThreads;
 import io.flotilla.engine.runtime.ThreadRunner;
 import io.flotilla.engine.runtime.Uninterruptible;
@@ -157,6 +158,7 @@ public final class Engine {
                 config.hostId(), config.advertisedAddress(), transport, config.addresses(), store.records());
         EngineContext context = new EngineContext(
                 engine,
+                InternalLimits.of(config.agentRunner()),
                 clock,
                 random,
                 transport,

@@ -9,6 +9,7 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SaveThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
@@ -30,6 +31,7 @@ import java.util.function.Consumer;
  */
 record EngineContext(
         EngineConfig config,
+        InternalLimits limits,
         Clock clock,
         RandomSource random,
         Transport transport,

@@ -146,8 +146,8 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 deletion,
                 uploads,
                 this::holdBack);
-        Lifecycle.Host host =
-                new Lifecycle.Host(config, context.random(), context.pins(), context.transfers(), context.events());
+        Lifecycle.Host host = new Lifecycle.Host(
+                config, context.limits(), context.random(), context.pins(), context.transfers(), context.events());
         this.lifecycle = new Lifecycle(host, timers, groups, writes, services, saves, counters, this::place);
         this.downloads =
                 new SnapshotFetcher(context.transfers(), inbox, timers, groups, forwarding, lifecycle.installs());

@@ -8,7 +8,6 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.ReplicaMachine;
-import io.flotilla.rsm.SessionTable;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
@@ -39,7 +38,10 @@ public final class MachineOpener {
     /** For files that machines added to their snapshots, while they recover. */
     private final Path scratch;
 
-    MachineOpener(SnapshotStorage snapshots, Path scratch) {
+    private final int maxSessions;
+
+    MachineOpener(SnapshotStorage snapshots, Path scratch, int maxSessions) {
+        this.maxSessions = maxSessions;
         this.snapshots = snapshots;
         this.scratch = scratch;
     }
@@ -60,7 +62,7 @@ public final class MachineOpener {
                 return recover(key, machine, snapshot, stop);
             }
             long commandIndex = machine.open(stop);
-            return new ReplicaMachine(machine, appliedIndex(commandIndex, snapshot), commandIndex);
+            return new ReplicaMachine(machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions);
         } catch (Throwable e) { // whatever user code throws
             if (machine != null) {
                 close(key, machine);
@@ -109,9 +111,9 @@ public final class MachineOpener {
                 throw unavailable(which + "does not match the stored file: " + header, null);
             }
             recover(key, machine, reader, stop);
-            ReplicaMachine recovered = new ReplicaMachine(machine, header.index(), header.commandIndex());
+            ReplicaMachine recovered = new ReplicaMachine(machine, header.index(), header.commandIndex(), maxSessions);
             if (header.membership().membership().features().supports(GroupFeatures.SESSIONS)) {
-                recovered.restoreSessions(new SessionTable(header.sessions()), header.index());
+                recovered.restoreSessions(recovered.decodeSessions(header.sessions()), header.index());
             }
             return recovered;
         } catch (IOException e) {

@@ -12,6 +12,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Invitation;
 import io.flotilla.model.EntryBlock;
@@ -68,7 +69,10 @@ public final class ReplicaStarter {
         this.config = config;
         this.engine = engine;
         this.catalog = catalog;
-        this.machines = new MachineOpener(engine.snapshots(), config.directory().resolve("recovering"));
+        this.machines = new MachineOpener(
+                engine.snapshots(),
+                config.directory().resolve("recovering"),
+                InternalLimits.of(config.agentRunner()).maxSessions());
         if (catalog.anyJoined()) {
             engine.onJoined();
         }

@@ -40,18 +40,22 @@ public final class SessionRecovery {
         long high = machine.appliedIndex() + 1;
         try {
             machine.restoreSessions(
-                    replay(key, checkpoint, firstIndex, high, store),
+                    replay(
+                            key,
+                            machine.decodeSessions(checkpoint.table()),
+                            Math.max(checkpoint.index() + 1, firstIndex),
+                            high,
+                            store),
                     Math.max(machine.appliedIndex(), checkpoint.index()));
         } catch (LogDbException | IllegalArgumentException e) {
             throw MachineOpener.refused(key, machine, key + " cannot rebuild its sessions: " + e.getMessage());
         }
     }
 
-    /** Applies the entries below {@code high} to a checkpoint. Throws IllegalArgumentException if one is missing. */
-    public static SessionTable replay(
-            ReplicaKey key, SessionsRecord checkpoint, long firstIndex, long high, LogDb store) throws LogDbException {
-        SessionTable table = new SessionTable(checkpoint.table());
-        for (long next = Math.max(checkpoint.index() + 1, firstIndex); next < high; ) {
+    /** Applies the entries {@code [low, high)} to a table. Throws IllegalArgumentException if one is missing. */
+    public static SessionTable replay(ReplicaKey key, SessionTable table, long low, long high, LogDb store)
+            throws LogDbException {
+        for (long next = low; next < high; ) {
             List<EntryBlock> blocks = store.read(key, next, high, READ_BYTES);
             if (blocks.isEmpty()) {
                 throw new IllegalArgumentException("the log lacks entry " + next);

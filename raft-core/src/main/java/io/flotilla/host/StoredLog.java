@@ -8,6 +8,7 @@ import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogWrite;
+import io.flotilla.rsm.SessionTable;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
@@ -60,7 +61,11 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
         }
         if (hasSessions && sessions.index() < applied) {
             byte[] table = SessionRecovery.replay(
-                            log.key(), sessions, log.terms().firstIndex(), applied + 1, store)
+                            log.key(),
+                            new SessionTable(sessions.table()),
+                            Math.max(sessions.index() + 1, log.terms().firstIndex()),
+                            applied + 1,
+                            store)
                     .encode();
             batch.records()
                     .add(new WriteBatch.RecordWrite(

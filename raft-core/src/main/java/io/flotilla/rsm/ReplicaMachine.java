@@ -3,6 +3,7 @@ package io.flotilla.rsm;
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
 import io.flotilla.codec.StoredRecord;
+import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryKind;
 import io.flotilla.statemachine.SnapshotFiles;
@@ -41,6 +42,7 @@ public final class ReplicaMachine {
 
     private final CompletableFuture<@Nullable Void> released = new CompletableFuture<>();
     private final StateMachineKind kind;
+    private final int maxSessions;
     /** Reused; null until it is needed, and while the replica sleeps. */
     private @Nullable BlockCommands reused;
     /** Null until the group uses sessions. */
@@ -64,7 +66,7 @@ public final class ReplicaMachine {
 
     /** @param appliedIndex what the machine holds already: a command, or nothing */
     public ReplicaMachine(ManagedStateMachine machine, long appliedIndex) {
-        this(machine, appliedIndex, appliedIndex);
+        this(machine, appliedIndex, appliedIndex, Limits.MAX_SESSIONS);
     }
 
     /**
@@ -72,8 +74,10 @@ public final class ReplicaMachine {
      *
      * @param appliedIndex what the machine holds already
      * @param commandIndex the last command in that
+     * @param maxSessions the number of sessions above which one is evicted
      */
-    public ReplicaMachine(ManagedStateMachine machine, long appliedIndex, long commandIndex) {
+    public ReplicaMachine(ManagedStateMachine machine, long appliedIndex, long commandIndex, int maxSessions) {
+        this.maxSessions = maxSessions;
         this.machine = machine;
         this.kind = machine.kind();
         this.appliedIndex = appliedIndex;
@@ -173,7 +177,7 @@ public final class ReplicaMachine {
         for (int i = 0; i < blocks.size(); i++) {
             if (blocks.get(i).kind() == EntryKind.SESSION) {
                 if (sessions == null) {
-                    sessions = new SessionFilter(new SessionTable(new byte[0]));
+                    sessions = new SessionFilter(decodeSessions(new byte[0]));
                 }
                 sessionsChanged = true;
                 sessions.decide(blocks, low, high);
@@ -193,6 +197,11 @@ public final class ReplicaMachine {
         sessions = new SessionFilter(table);
         sessionsChanged = true;
         appliedIndex = index;
+    }
+
+    /** Decodes a session table that has this replica's limit. */
+    public SessionTable decodeSessions(byte[] encoded) {
+        return new SessionTable(encoded, maxSessions);
     }
 
     /** The encoded session table at the applied index. Call only while nothing is being applied. */

@@ -82,8 +82,16 @@ public final class SessionTable {
     /** The result of the last lookup, because consecutive entries mostly belong to one session. */
     private @Nullable Session recent;
 
+    private final int maxSessions;
+
     /** @throws IllegalArgumentException if {@code encoded} does not consist of whole sessions */
     public SessionTable(byte[] encoded) {
+        this(encoded, Limits.MAX_SESSIONS);
+    }
+
+    /** Only the simulator uses a limit other than {@link Limits#MAX_SESSIONS}. */
+    SessionTable(byte[] encoded, int maxSessions) {
+        this.maxSessions = maxSessions;
         if (encoded.length % SESSION_BYTES != 0) {
             throw new IllegalArgumentException("a session table cannot have " + encoded.length + " bytes");
         }
@@ -123,7 +131,7 @@ public final class SessionTable {
     Verdict apply(long index, byte[] bytes, int offset, int length) {
         byte operation = SessionEntry.operation(bytes, offset, length);
         if (operation == SessionEntry.OPEN) {
-            if (sessions.size() >= Limits.MAX_SESSIONS) {
+            if (sessions.size() >= maxSessions) {
                 remove(Collections.min(sessions.values(), Comparator.comparingLong(each -> each.lastUsedIndex)).id);
             }
             sessions.put(index, new Session(index, SessionEntry.token(bytes, offset), index));

@@ -9,6 +9,7 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SaveThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
@@ -43,6 +44,7 @@ final class StillWorker {
                 0,
                 new EngineContext(
                         EngineConfig.DEFAULT,
+                        InternalLimits.PRODUCTION,
                         clock,
                         random,
                         new CapturedTransport(),

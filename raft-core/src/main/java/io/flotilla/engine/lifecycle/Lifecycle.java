@@ -3,9 +3,9 @@ package io.flotilla.engine.lifecycle;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.snapshot.SnapshotInstaller;
 import io.flotilla.engine.snapshot.SnapshotSaves;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
@@ -63,6 +63,7 @@ public final class Lifecycle {
     /** The host-wide parts that starting a replica needs. */
     public record Host(
             EngineConfig config,
+            InternalLimits limits,
             RandomSource random,
             PeerIncarnations pins,
             SnapshotTransfers transfers,
@@ -259,7 +260,7 @@ public final class Lifecycle {
                 true,
                 engine.maxInflightBytes(),
                 engine.maxInflightMessages(),
-                Limits.MAX_MESSAGE_BYTES,
+                host.limits().maxMessageBytes(),
                 engine.cachedBytesPerGroup(),
                 mayCampaign);
     }
