@@ -12,6 +12,7 @@ import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportListener;
 import io.flotilla.testkit.TestFrames;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ final class Endpoint implements Transport {
     private static final long RECONNECT_NS = 60_000_000;
 
     private static final long REFUSED_NS = 2_000_000_000;
+    private static final long HOLD_POLL_NS = 20_000_000;
 
     private final World world;
     private final Network network;
@@ -84,6 +86,9 @@ final class Endpoint implements Transport {
         long underWay;
 
         long dropped;
+        /** Data frames that wait for {@link Link#holdData} to end. */
+        final ArrayDeque<byte[]> held = new ArrayDeque<>();
+
         String problem = "not dialled yet";
 
         Lane(int target) {
@@ -150,8 +155,33 @@ final class Endpoint implements Transport {
         if (bytes[FrameCodec.TYPE_OFFSET] == FrameType.REQUEST.code() && network.isOverheard(host.index())) {
             overhear(lane, bytes);
         }
-        transmit(lane, bytes);
+        if (frame.isControl() || (lane.held.isEmpty() && !holdsData(lane))) {
+            transmit(lane, bytes);
+        } else {
+            lane.held.add(bytes);
+            if (lane.held.size() == 1) {
+                releaseLater(lane, lane.connection);
+            }
+        }
         return true;
+    }
+
+    private boolean holdsData(Lane lane) {
+        return network.between(host.index(), lane.target).holdsData(world.nowNs());
+    }
+
+    private void releaseLater(Lane lane, long connection) {
+        world.after(HOLD_POLL_NS, () -> {
+            if (closed || lane.connection != connection) {
+                return;
+            }
+            if (holdsData(lane)) {
+                releaseLater(lane, connection);
+            } else {
+                lane.held.forEach(bytes -> transmit(lane, bytes));
+                lane.held.clear();
+            }
+        });
     }
 
     private void overhear(Lane lane, byte[] bytes) {
@@ -288,6 +318,7 @@ final class Endpoint implements Transport {
         lane.connectedTo = null;
         lane.connection++;
         lane.underWay = 0;
+        lane.held.clear();
         lane.lastArrivalNs = 0;
         lane.problem = problem;
         dial(lane);

@@ -5,6 +5,7 @@ public final class Link {
     long cutUntilNs;
     long clogUntilNs;
     long blackHoleUntilNs;
+    private long dataHeldUntilNs;
     private long lossUntilNs;
     private long lossPercent;
     private long doublesUntilNs;
@@ -24,9 +25,23 @@ public final class Link {
         cutUntilNs = Math.max(cutUntilNs, untilNs);
     }
 
+    /** Ends a cut now. */
+    public void endCut() {
+        cutUntilNs = 0;
+    }
+
     /** Frames arrive late and all together. */
     public void clog(long untilNs) {
         clogUntilNs = Math.max(clogUntilNs, untilNs);
+    }
+
+    /** Data frames wait in order while control frames pass, as behind a long send queue. */
+    public void holdData(long untilNs) {
+        dataHeldUntilNs = untilNs;
+    }
+
+    boolean holdsData(long nowNs) {
+        return nowNs < dataHeldUntilNs;
     }
 
     /** Frames vanish and nobody is told, as on a connection whose other end is gone. */
@@ -139,6 +154,7 @@ public final class Link {
         cutUntilNs = 0;
         clogUntilNs = 0;
         blackHoleUntilNs = 0;
+        dataHeldUntilNs = 0;
         lossUntilNs = 0;
         doublesUntilNs = 0;
         disorderUntilNs = 0;

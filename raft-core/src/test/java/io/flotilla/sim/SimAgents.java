@@ -1,5 +1,8 @@
 package io.flotilla.sim;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
@@ -12,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Runs the agents of one life of a host in the simulation's thread. A turn comes some time after its agent was woken: the time that a
  * thread needs to wake, that a disk needs to sync, that user code needs. Nobody is polled.
  */
-final class SimAgents implements AgentRunner {
+final class SimAgents implements AgentRunner, InternalLimits.Source {
     /** Turns without work and without time passing before an agent counts as spinning. */
     private static final int MAX_SPINS = 100;
 
@@ -28,9 +31,21 @@ final class SimAgents implements AgentRunner {
     /** Turns of agents that hang, which would have come. */
     private final List<Turn> held = new ArrayList<>();
 
+    private final InternalLimits limits;
+
     SimAgents(World world, SimHost host) {
+        this(world, host, InternalLimits.PRODUCTION);
+    }
+
+    SimAgents(World world, SimHost host, InternalLimits limits) {
+        this.limits = limits;
         this.world = world;
         this.host = host;
+    }
+
+    @Override
+    public InternalLimits internalLimits() {
+        return limits;
     }
 
     @Override
@@ -46,8 +61,11 @@ final class SimAgents implements AgentRunner {
     @Override
     public boolean await(CompletableFuture<?> future, long timeoutMs) {
         long untilNs = world.nowNs() + timeoutMs * 1_000_000;
+        boolean wasAlive = !dead;
         while (!future.isDone() && world.nowNs() < untilNs && world.step()) {
-            // every step is an event
+            if (wasAlive && dead && !world.isJudged()) {
+                throw new FlotillaException.Stopped(Outcome.UNKNOWN, host + " crashed during a blocking call");
+            }
         }
         return future.isDone();
     }

@@ -6,6 +6,8 @@ import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.config.SnapshotLimits;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.spi.LogDbFactory;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.Transport;
 import io.flotilla.testkit.InMemoryDisk;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +35,7 @@ public final class Stage {
 
     private final World world;
     private final EngineConfig engine;
+    private final InternalLimits limits;
     private final TreeMap<String, String> addresses = new TreeMap<>();
     /** By host: what its configuration has in place of {@link #addresses}. */
     private final TreeMap<String, Map<String, String>> told = new TreeMap<>();
@@ -44,16 +48,26 @@ public final class Stage {
     private SnapshotLimits snapshotLimits = SnapshotLimits.DEFAULT;
     private @Nullable HostListener listener;
     private BiConsumer<String, NodeHostConfig.Builder> settings = (hostId, config) -> {};
+    private BiFunction<String, LogDbFactory, LogDbFactory> stores = (hostId, factory) -> factory;
     private long turns;
 
     /** Hosts {@code h1} to {@code hN}, none of them running. */
     public Stage(int hostCount, long seed, EngineConfig engine) {
-        Shape shape = Shape.plain()
-                .with(Setting.HOSTS, hostCount)
-                .with(Setting.TCP, 0)
-                .with(Setting.CPU_US, 0)
-                .with(Setting.DISK_US, 1)
-                .with(Setting.NET_US, 150);
+        this(
+                Shape.plain()
+                        .with(Setting.HOSTS, hostCount)
+                        .with(Setting.TCP, 0)
+                        .with(Setting.CPU_US, 0)
+                        .with(Setting.DISK_US, 1)
+                        .with(Setting.NET_US, 150),
+                seed,
+                engine,
+                InternalLimits.PRODUCTION);
+    }
+
+    /** Takes the number of hosts and the speed of threads, disks and network from {@code shape}. */
+    public Stage(Shape shape, long seed, EngineConfig engine, InternalLimits limits) {
+        this.limits = limits;
         this.world = new World(new Scenario(seed, shape, List.of()), Setup.USUAL);
         this.engine = withStepWorkers(engine);
         world.leaveToTest();
@@ -78,14 +92,14 @@ public final class Stage {
     /** As {@link #start(String, String, String)}, with a source of randomness that the test may break. */
     public NodeHost start(String diskOf, String deployment, String hostId, RandomSource random) {
         SimHost host = hostOf(diskOf);
-        SimAgents agents = new SimAgents(world, host);
+        SimAgents agents = new SimAgents(world, host, limits);
         String listens = places.getOrDefault(hostId, addresses.getOrDefault(hostId, hostId + ":1"));
         Endpoint endpoint = new Endpoint(world, host, listens, true);
         NodeHostConfig.Builder config = NodeHostConfig.builder(
                         deployment,
                         hostId,
                         Path.of("simulated", hostId),
-                        disk(diskOf).factory(),
+                        stores.apply(diskOf, disk(diskOf).factory()),
                         (ours, self, address, time) -> endpoint)
                 .listenAddress(listens)
                 .addresses(told.getOrDefault(hostId, addresses))
@@ -126,6 +140,16 @@ public final class Stage {
     /** Adjusts the configuration of each host that is started from now on. */
     public void configure(BiConsumer<String, NodeHostConfig.Builder> adjust) {
         settings = adjust;
+    }
+
+    /** Wraps each log store that is opened from now on, given its host. */
+    public void wrapStores(BiFunction<String, LogDbFactory, LogDbFactory> wrap) {
+        stores = wrap;
+    }
+
+    /** The clock, event queue and network under this stage. */
+    public World world() {
+        return world;
     }
 
     /** What a host keeps its snapshots on. */
@@ -277,7 +301,7 @@ public final class Stage {
                         "sim",
                         hostId,
                         Path.of("simulated", hostId),
-                        disk(hostId).factory(),
+                        stores.apply(hostId, disk(hostId).factory()),
                         (ours, self, address, time) -> endOf(hostId))
                 .random(new SeededRandom(world.numbers().nextLong()))
                 .snapshotStorage(snapshots(hostId).open())

@@ -58,7 +58,14 @@ public enum Invariant {
     // optional features
     /** Thesis §6.4.1. */
     LEASE("a lease ends before another leader is elected"),
-    WITNESS("a witness never stores payloads or state, leads, or serves reads");
+    WITNESS("a witness never stores payloads or state, leads, or serves reads"),
+
+    // a fleet of hosts
+    ELECTABLE("after any membership change, a full voter with a restored state machine can win an election"),
+    DELETED_SAFELY("a replica is deleted, and a host is dropped, only when the group no longer needs it"),
+    CONVERGES("after faults end, replicas and placement converge without any request"),
+    FAULT_CONTAINED("one faulty host or stuck move does not stop groups that have a healthy quorum"),
+    HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason");
 
     private final String sentence;
 

@@ -1,0 +1,45 @@
+package io.flotilla.sim.fleet;
+
+import java.util.EnumSet;
+import java.util.Set;
+
+/** The operations and faults that the generator draws from. */
+enum Action {
+    CREATE,
+    DESTROY,
+    IMPORT,
+    RESTORE,
+    DELETE_REPLICA,
+    STOP_REPLICA,
+    CHANGE_MEMBERS,
+    REMOVE_LEADER,
+    TRANSFER,
+    SET_LEASE,
+    CHECK_CONSISTENCY,
+    SNAPSHOT,
+    DRAIN,
+    CLOSE,
+
+    JOIN,
+    LEAVE,
+    REPLACE,
+    ZONES,
+    PINS,
+    REPLICA_COUNT,
+    MOVE_LIMITS,
+
+    CRASH,
+    WIPE,
+    PAUSE,
+    STALL_DISK,
+    SLOW_RESTORE,
+    FAIL_RESTORE,
+    FAIL_OPEN,
+    DECLINE,
+    CUT_LINK,
+    ISOLATE,
+    HOLD_DATA,
+    PARTITION_GROUP;
+
+    static final Set<Action> PLACEMENT = EnumSet.range(JOIN, MOVE_LIMITS);
+}

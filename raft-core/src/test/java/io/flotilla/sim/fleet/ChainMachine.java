@@ -1,0 +1,145 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.StateHash;
+import io.flotilla.sim.check.Invariant;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.CommandBatch;
+import io.flotilla.statemachine.ConcurrentStateMachine;
+import io.flotilla.statemachine.OnDiskStateMachine;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.SnapshotFile;
+import io.flotilla.statemachine.SnapshotFiles;
+import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.StoppedException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteOrder;
+import java.util.List;
+
+/** A state machine of any of the three kinds. It reports each command to the group's {@link History}. */
+final class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, OnDiskStateMachine<ChainState> {
+    private final Cluster cluster;
+    private final FleetHost host;
+    private final GroupModel group;
+    private final long process;
+    private ChainState state = ChainState.EMPTY;
+    private boolean closed;
+
+    private ChainMachine(Cluster cluster, FleetHost host, GroupModel group) throws IOException {
+        host.application.beforeOpen();
+        this.cluster = cluster;
+        this.host = host;
+        this.group = group;
+        this.process = host.process;
+    }
+
+    static StateMachineFactory factory(Cluster cluster, FleetHost host, GroupModel group) {
+        StateMachineFactory.Maker<ChainMachine> maker = (groupId, replicaId) -> new ChainMachine(cluster, host, group);
+        return switch (group.kind) {
+            case IN_MEMORY -> StateMachineFactory.inMemory(maker);
+            case CONCURRENT -> StateMachineFactory.concurrent(maker);
+            case ON_DISK -> StateMachineFactory.onDisk(maker);
+        };
+    }
+
+    @Override
+    public long open(StopSignal stop) {
+        state = host.application.disk.getOrDefault(group.id, ChainState.EMPTY);
+        return state.index();
+    }
+
+    @Override
+    public Result update(Command command) {
+        requireOpen("update");
+        long commandId = command.buffer().getLong(command.offset(), ByteOrder.BIG_ENDIAN);
+        state = state.next(commandId, command.index());
+        group.history.onApplied(host, commandId, state);
+        return Result.of(state.count());
+    }
+
+    @Override
+    public void update(CommandBatch batch) {
+        while (batch.next()) {
+            batch.result(update(batch.command()));
+        }
+        if (group.kind == StateMachineKind.ON_DISK && cluster.numbers.chance(20)) {
+            sync(); // the page cache may reach the disk at any time
+        }
+    }
+
+    @Override
+    public Object lookup(Object query) {
+        if (closed) {
+            throw new IllegalStateException("the state machine is closed");
+        }
+        byte[] view = state.encode();
+        if (!query.equals(StateHash.QUERY) || group.kind == StateMachineKind.IN_MEMORY) {
+            return view;
+        }
+        return (StateHash) stop -> {
+            requireOpen("a hash");
+            host.application.takeTime(stop, "slow hash");
+            return view;
+        };
+    }
+
+    @Override
+    public void sync() {
+        if (host.process == process) {
+            host.application.disk.put(group.id, state);
+        }
+    }
+
+    @Override
+    public ChainState prepareSnapshot() {
+        requireOpen("a snapshot");
+        return state;
+    }
+
+    @Override
+    public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws IOException {
+        saveSnapshot(prepareSnapshot(), out, stop);
+    }
+
+    @Override
+    public void saveSnapshot(ChainState view, OutputStream out, SnapshotFiles files, StopSignal stop)
+            throws IOException {
+        saveSnapshot(view, out, stop);
+    }
+
+    @Override
+    public void saveSnapshot(ChainState view, OutputStream out, StopSignal stop) throws IOException {
+        out.write(view.encode());
+    }
+
+    @Override
+    public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop)
+            throws IOException, StoppedException {
+        ChainState restored = ChainState.decode(in.readAllBytes());
+        host.application.beforeRestore(stop);
+        group.history.requireKnown(restored, host + " restores");
+        state = restored;
+        cluster.reach("snapshot restored");
+    }
+
+    @Override
+    public void recoverFromSnapshot(InputStream in, StopSignal stop) throws IOException, StoppedException {
+        recoverFromSnapshot(in, List.of(), stop);
+        sync();
+    }
+
+    @Override
+    public void close() {
+        requireOpen("close");
+        closed = true;
+    }
+
+    private void requireOpen(String call) {
+        cluster.require(
+                !closed, Invariant.BOUNDED, () -> host + " runs " + call + " on a closed state machine of " + group);
+    }
+}

@@ -1,0 +1,144 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.ProposalResult;
+import io.flotilla.client.Session;
+import io.flotilla.client.SessionCommand;
+import io.flotilla.config.Limits;
+import io.flotilla.sim.check.Invariant;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Writes and reads through all hosts, with and without sessions, and checks the results against the history. */
+final class Clients {
+    static final byte[] QUERY = {};
+
+    /** A session, which is valid as long as the process that opened it. */
+    private record OpenSession(FleetHost host, long process, Session session) {}
+
+    private final Cluster cluster;
+    private final Calls calls;
+    private final Map<Long, List<OpenSession>> sessions = new TreeMap<>();
+    private final boolean usesSessions;
+    private long nextCommand = 1;
+
+    Clients(Cluster cluster, Calls calls) {
+        this.cluster = cluster;
+        this.calls = calls;
+        this.usesSessions = cluster.numbers.chance(50);
+    }
+
+    /** Sends requests to a group until {@code untilMs}, with pauses of up to {@code thinkMs} between them. */
+    void load(GroupModel group, long thinkMs, long untilMs) {
+        cluster.after(1 + cluster.numbers.below(thinkMs), () -> {
+            if (cluster.nowMs() < untilMs) {
+                request(group);
+                load(group, thinkMs, untilMs);
+            }
+        });
+    }
+
+    private void request(GroupModel group) {
+        FleetHost host = cluster.pick(cluster.hosts);
+        long timeoutMs = cluster.numbers.pick(200, 2000, 5000);
+        long dice = cluster.numbers.below(100);
+        if (dice < 15 && usesSessions) {
+            useSession(group, host, timeoutMs);
+        } else if (dice < 55) {
+            write(group, host, timeoutMs, succeeded -> {});
+        } else {
+            read(group, host, timeoutMs);
+        }
+    }
+
+    void write(GroupModel group, FleetHost host, long timeoutMs, Consumer<@Nullable FlotillaException> then) {
+        long commandId = nextCommand++;
+        byte[] command = command(commandId);
+        Copies.Copy copy = group.copies.on(host.id);
+        if (copy != null && copy.restoring) {
+            cluster.reach("proposal during a restore");
+        }
+        calls.<ProposalResult>make(
+                host,
+                "propose",
+                timeoutMs,
+                (node, timeout) -> node.propose(group.id, command, timeout),
+                result -> {
+                    group.history.onAcknowledged(commandId, result);
+                    then.accept(null);
+                },
+                failure -> {
+                    group.history.onFailed(commandId, failure);
+                    then.accept(failure);
+                });
+    }
+
+    private byte[] command(long commandId) {
+        return ByteBuffer.allocate((int) cluster.numbers.pick(8, 8, 100))
+                .putLong(commandId)
+                .array();
+    }
+
+    private void read(GroupModel group, FleetHost host, long timeoutMs) {
+        ChainState atLeast = group.history.latest();
+        long dice = cluster.numbers.below(4);
+        String what = dice == 0 ? "read" : dice == 1 ? "read at an index" : "lease read";
+        calls.<@Nullable Object>make(
+                host,
+                what,
+                timeoutMs,
+                (node, timeout) -> dice == 0
+                        ? node.read(group.id, QUERY, timeout)
+                        : dice == 1
+                                ? node.reads().atIndex(group.id, atLeast.index(), QUERY, timeout)
+                                : node.reads().withLease(group.id, QUERY, timeout),
+                found -> {
+                    group.history.onRead(what + " on " + host, atLeast, ChainState.decode(found));
+                    cluster.reach(what);
+                },
+                failure -> {});
+    }
+
+    private void useSession(GroupModel group, FleetHost host, long timeoutMs) {
+        List<OpenSession> open = sessions.computeIfAbsent(group.id, id -> new ArrayList<>());
+        open.removeIf(each -> each.host.process != each.process);
+        if (open.isEmpty() || cluster.numbers.chance(10)) {
+            long process = host.process;
+            calls.<Session>make(
+                    host,
+                    "openSession",
+                    timeoutMs,
+                    (node, timeout) -> node.openSession(group.id, timeout),
+                    session -> open.add(new OpenSession(host, process, session)),
+                    failure -> {});
+            return;
+        }
+        OpenSession chosen = cluster.pick(open);
+        long commandId = nextCommand++;
+        SessionCommand command = chosen.session.prepare(command(commandId));
+        // Two hosts propose the same command; it must be applied once.
+        for (FleetHost through : List.of(chosen.host, host)) {
+            calls.<ProposalResult>make(
+                    through,
+                    "session propose",
+                    timeoutMs,
+                    (node, timeout) -> node.propose(command, timeout),
+                    result -> group.history.onAcknowledged(commandId, result),
+                    failure -> {
+                        if (failure instanceof FlotillaException.SessionExpired) {
+                            cluster.require(
+                                    cluster.settings.limits().maxSessions() < Limits.MAX_SESSIONS,
+                                    Invariant.CALLS_END,
+                                    () -> through + " reports a live session as expired: " + failure.getMessage());
+                            cluster.reach("session evicted");
+                            open.remove(chosen);
+                        }
+                    });
+        }
+    }
+}

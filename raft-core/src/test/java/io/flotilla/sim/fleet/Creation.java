@@ -1,0 +1,63 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.config.GroupConfig;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Starts the initial members of a group, each at its own time, and again if a crash has undone the start. */
+final class Creation {
+    final SortedMap<Long, String> members = new TreeMap<>();
+    /** By host: when its operator starts the replica. */
+    final Map<String, Long> dueAtMs = new TreeMap<>();
+    /** The exported snapshot that the group starts from; null if it starts empty. */
+    @Nullable
+    Path snapshot;
+
+    private final Cluster cluster;
+    private final GroupModel group;
+
+    Creation(Cluster cluster, GroupModel group, List<FleetHost> hosts) {
+        this.cluster = cluster;
+        this.group = group;
+        for (FleetHost host : hosts) {
+            members.put(members.size() + 1L, host.id);
+            dueAtMs.put(host.id, 0L);
+        }
+    }
+
+    boolean isDue(FleetHost host) {
+        return cluster.nowMs() >= dueAtMs.getOrDefault(host.id, Long.MAX_VALUE)
+                && !group.copies.wasEverOn(host.id)
+                && host.info(group.id) == null;
+    }
+
+    /** Whether every initial member has stored a replica, and the group has had a leader. */
+    boolean isComplete() {
+        return members.values().stream().allMatch(group.copies::wasEverOn) && group.copies.hasHadLeader();
+    }
+
+    GroupConfig config(FleetHost host) {
+        long replicaId = new ArrayList<>(members.values()).indexOf(host.id) + 1L;
+        return host.application.settings(GroupConfig.founding(group.id, replicaId, members));
+    }
+
+    void start(FleetHost host, NodeHost node) {
+        try {
+            if (snapshot == null) {
+                node.startReplica(config(host), host.application.machines(group.id));
+            } else {
+                node.groups().importSnapshot(config(host), snapshot, host.application.machines(group.id));
+                cluster.reach("snapshot imported");
+            }
+        } catch (FlotillaException e) {
+            cluster.log(host + " cannot create " + group + ": " + e.getMessage());
+        }
+    }
+}

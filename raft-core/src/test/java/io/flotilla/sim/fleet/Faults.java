@@ -1,0 +1,136 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.NodeHost;
+import io.flotilla.sim.check.Invariant;
+import java.time.Duration;
+import java.util.List;
+
+/** Faults of hosts and links. Each ends by itself. */
+final class Faults {
+    private final Cluster cluster;
+    private final Calls calls;
+
+    Faults(Cluster cluster, Calls calls) {
+        this.cluster = cluster;
+        this.calls = calls;
+    }
+
+    /** A duration from a fraction of an election timeout to long enough for hibernation and replacement. */
+    long drawMs() {
+        return cluster.numbers.chance(60)
+                ? cluster.settings.electionMs() * (2 + cluster.numbers.below(30)) / 10
+                : 3000 + cluster.numbers.below(15_000);
+    }
+
+    void crash(FleetHost host) {
+        host.crash();
+        reopenLater(host);
+    }
+
+    void close(FleetHost host) {
+        if (host.isUp()) {
+            NodeHost node = host.runningNode();
+            host.close();
+            cluster.require(
+                    node.drain(Duration.ofSeconds(1)).isDone(),
+                    Invariant.CALLS_END,
+                    () -> "drain does not end on closed host " + host);
+            reopenLater(host);
+        }
+    }
+
+    /** Wipes a host, unless a group would lose its quorum or is still being created on it. */
+    void wipe(FleetHost host) {
+        boolean dispensable = cluster.groups.values().stream()
+                .filter(group -> !group.destroyed)
+                .allMatch(group -> group.creation.isComplete()
+                        ? group.copies.canLose(host.id)
+                        : !group.creation.members.containsValue(host.id) && !group.copies.wasEverOn(host.id));
+        if (dispensable && host.isUp()) {
+            host.crash();
+            host.wipe();
+            cluster.reach("host wiped");
+            reopenLater(host);
+        }
+    }
+
+    private void reopenLater(FleetHost host) {
+        cluster.after(drawMs(), () -> host.open(cluster.numbers.chance(50) ? 0 : drawMs() / 3));
+    }
+
+    void drain(FleetHost host) {
+        long process = host.process;
+        calls.operate(host, "drain", cluster.numbers.pick(100, 3000), NodeHost::drain);
+        cluster.after(drawMs(), () -> {
+            if (host.isUp() && host.process == process) {
+                host.runningNode().undrain();
+            }
+        });
+    }
+
+    /** Returns the time at which a fault of the application ends. */
+    long breakApplication(FleetHost host, Action fault) {
+        long ms = drawMs();
+        cluster.log(fault + " on " + host + " for " + ms + " ms");
+        return cluster.nowMs() + ms;
+    }
+
+    void cut(FleetHost one, FleetHost other, long ms) {
+        if (one != other) {
+            cluster.log("cut " + one + "-" + other + " for " + ms + " ms");
+            cluster.link(one, other).cut(cluster.deadlineNs(ms));
+            cluster.link(other, one).cut(cluster.deadlineNs(ms));
+        }
+    }
+
+    void isolate(FleetHost host, long ms) {
+        cluster.hosts.forEach(other -> cut(host, other, ms));
+    }
+
+    /** Holds back the data frames that a host sends, those that it receives, or both. */
+    void holdData(FleetHost host, long ms) {
+        long direction = cluster.numbers.below(3);
+        cluster.log("hold data " + List.of("from", "to", "from and to").get((int) direction) + " " + host + " for " + ms
+                + " ms");
+        for (FleetHost other : cluster.hosts) {
+            if (direction != 1) {
+                cluster.link(host, other).holdData(cluster.deadlineNs(ms));
+            }
+            if (direction != 0) {
+                cluster.link(other, host).holdData(cluster.deadlineNs(ms));
+            }
+        }
+    }
+
+    /** A fault at a group's leader. It replaces the current cuts, so that a series of them moves the quorum around. */
+    void partitionGroup(GroupModel group, long ms) {
+        FleetHost leader = cluster.leaderOrAny(group);
+        cluster.log("heal all cuts");
+        cluster.hosts.forEach(
+                from -> cluster.hosts.forEach(to -> cluster.link(from, to).endCut()));
+        if (cluster.numbers.chance(50)) {
+            isolate(leader, ms);
+        } else {
+            cut(leader, otherMember(group, leader), ms);
+        }
+    }
+
+    /** A fault that hits a group in the middle of an operation. */
+    void interrupt(GroupModel group) {
+        FleetHost leader = cluster.leaderOrAny(group);
+        switch ((int) cluster.numbers.below(6)) {
+            case 0 -> crash(leader);
+            case 1 -> isolate(leader, drawMs());
+            case 2 -> holdData(otherMember(group, leader), drawMs());
+            case 3 -> close(cluster.pick(cluster.hosts));
+            default -> cut(leader, otherMember(group, leader), drawMs());
+        }
+    }
+
+    private FleetHost otherMember(GroupModel group, FleetHost except) {
+        List<FleetHost> others = cluster.hosts.stream()
+                .filter(host -> host != except && group.copies.on(host.id) != null)
+                .toList();
+        return cluster.pick(others.isEmpty() ? cluster.hosts : others);
+    }
+}

@@ -1,0 +1,212 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupInfo;
+import io.flotilla.NodeHost;
+import io.flotilla.ReplicaRole;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.sim.check.Invariant;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** One host over all its processes, and the operator who starts them and their replicas. */
+final class FleetHost {
+    private static final long MAINTENANCE_MS = 500;
+
+    final int number;
+    final String id;
+    final Application application;
+    /** The calls to the current process that have not completed. */
+    final Map<CompletableFuture<?>, String> pending = new IdentityHashMap<>();
+    /** By group: the time before which the operator leaves its replica stopped. */
+    final Map<Long, Long> stoppedUntilMs = new TreeMap<>();
+
+    /** Increases when a process ends. */
+    long process;
+
+    long pausedUntilMs;
+
+    private final Cluster cluster;
+    private @Nullable NodeHost node;
+    private boolean closing;
+    private long stalledUntilMs;
+
+    FleetHost(Cluster cluster, int number) {
+        this.cluster = cluster;
+        this.number = number;
+        this.id = "h" + number;
+        this.application = new Application(cluster, this);
+    }
+
+    /** The process, also while it closes; null if there is none. */
+    @Nullable
+    NodeHost node() {
+        return node;
+    }
+
+    NodeHost runningNode() {
+        return Objects.requireNonNull(node, id);
+    }
+
+    boolean isUp() {
+        return node != null && !closing;
+    }
+
+    @Nullable
+    GroupInfo info(long groupId) {
+        if (node == null) {
+            return null;
+        }
+        try {
+            return node.info(groupId);
+        } catch (FlotillaException.UnknownGroup e) {
+            return null;
+        }
+    }
+
+    @Nullable
+    PlacementConfig cachedConfig() {
+        return node == null || !cluster.settings.placement()
+                ? null
+                : node.placement().cached();
+    }
+
+    /** Opens the host unless it is open, and starts its replicas after the delay. */
+    void open(long startDelayMs) {
+        if (node == null) {
+            cluster.log("open " + id + ", replicas start after " + startDelayMs + " ms");
+            node = cluster.stage.start(id);
+            maintainAfter(startDelayMs, process);
+        }
+    }
+
+    private void maintainAfter(long delayMs, long expectedProcess) {
+        cluster.after(delayMs, () -> {
+            if (process == expectedProcess) {
+                startReplicas();
+                maintainAfter(MAINTENANCE_MS, expectedProcess);
+            }
+        });
+    }
+
+    /** Starts recorded replicas and new initial members. Those that fail are tried again in the next round. */
+    private void startReplicas() {
+        NodeHost running = runningNode();
+        try {
+            running.groups()
+                    .startAll(this::factoryUnlessStopped)
+                    .forEach((group, failure) ->
+                            cluster.log(id + " cannot start group " + group + ": " + failure.getMessage()));
+        } catch (FlotillaException.Stopped e) {
+            return;
+        }
+        for (GroupModel group : cluster.liveGroups()) {
+            if (node == running && group.creation.isDue(this)) {
+                group.creation.start(this, running);
+            }
+        }
+    }
+
+    private @Nullable StateMachineFactory factoryUnlessStopped(long groupId) {
+        return groupId == Placement.METADATA_GROUP || cluster.nowMs() < stoppedUntilMs.getOrDefault(groupId, 0L)
+                ? null
+                : application.machines(groupId);
+    }
+
+    /** Cuts the power, unless the host is down or closing. */
+    void crash() {
+        if (isUp()) {
+            cluster.log("crash " + id);
+            requireNoFailure();
+            endProcess();
+        }
+    }
+
+    /** Closes the host while other events continue. Every call to it must be answered by then. */
+    void close() {
+        NodeHost running = runningNode();
+        cluster.log("close " + id);
+        requireNoFailure();
+        closing = true;
+        running.close();
+        cluster.require(
+                pending.isEmpty(),
+                Invariant.CALLS_END,
+                () -> id + " closed without answering " + new TreeSet<>(pending.values()));
+        closing = false;
+        endProcess();
+    }
+
+    /** None of the injected faults may disable a host or a replica. */
+    void requireNoFailure() {
+        NodeHost running = runningNode();
+        boolean failed = running.info().groups().stream()
+                .map(GroupInfo::replicaRole)
+                .anyMatch(role -> role == ReplicaRole.FAILED || role == ReplicaRole.QUARANTINED);
+        cluster.require(running.health().live() && !failed, Invariant.STAYS_UP, () -> id + ": " + running.status());
+    }
+
+    private void endProcess() {
+        cluster.stage.crash(id);
+        node = null;
+        process++;
+        pending.clear();
+        stalledUntilMs = 0;
+    }
+
+    /** Erases all disks of a host that is down. */
+    void wipe() {
+        cluster.log("wipe " + id);
+        cluster.stage.wipe(id);
+        application.disk.clear();
+        cluster.groups.values().forEach(group -> group.copies.onLost(id));
+    }
+
+    void pause(long ms) {
+        cluster.log("pause " + id + " for " + ms + " ms");
+        pausedUntilMs = Math.max(pausedUntilMs, cluster.nowMs() + ms);
+        cluster.world.host(number).pause(ms * 1_000_000);
+    }
+
+    /** The log store answers nothing for this long, or until the process ends. */
+    void stallDisk(long ms) {
+        if (isUp()) {
+            cluster.log("stall the disk of " + id + " for " + ms + " ms");
+            long untilMs = cluster.nowMs() + ms;
+            stalledUntilMs = untilMs;
+            cluster.stage.hangStore(id, true);
+            cluster.after(ms, () -> {
+                if (stalledUntilMs == untilMs) {
+                    resumeDisk();
+                }
+            });
+        }
+    }
+
+    private void resumeDisk() {
+        if (stalledUntilMs != 0) {
+            stalledUntilMs = 0;
+            cluster.stage.hangStore(id, false);
+        }
+    }
+
+    /** Ends all faults of this host, and opens it if it is down. */
+    void heal() {
+        resumeDisk();
+        application.heal();
+        stoppedUntilMs.clear();
+        open(0);
+    }
+
+    @Override
+    public String toString() {
+        return id;
+    }
+}

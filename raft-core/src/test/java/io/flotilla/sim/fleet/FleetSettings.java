@@ -1,0 +1,92 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.Limits;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.sim.SeededNumbers;
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
+
+/**
+ * The settings of one run, drawn from its seed.
+ *
+ * @param groups the number of groups that exist at the start
+ * @param electionMs the shortest election timeout
+ * @param electionSpread each replica's election timeout is 1 to this many times {@code electionMs}
+ */
+record FleetSettings(
+        Theme theme,
+        Shape shape,
+        EngineConfig engine,
+        InternalLimits limits,
+        int groups,
+        boolean placement,
+        boolean balancer,
+        int electionMs,
+        int electionSpread,
+        long snapshotEntries) {
+
+    static FleetSettings draw(SeededNumbers numbers) {
+        Theme theme = Theme.values()[(int) numbers.below(Theme.values().length)];
+        int electionMs = (int) numbers.pick(300, 500, 1000);
+        int groups = (int)
+                switch (theme) {
+                    case LEASES, MEMBERSHIP -> numbers.pick(1, 1, 2);
+                    case IDLE -> numbers.pick(8, 16, 24);
+                    case GENERAL, PLACEMENT, LIFE_CYCLE -> numbers.pick(1, 3, 6, 9);
+                };
+        boolean placement = switch (theme) {
+            case PLACEMENT -> true;
+            case LEASES, MEMBERSHIP -> false;
+            case GENERAL, LIFE_CYCLE, IDLE -> numbers.chance(40);
+        };
+        Shape shape = Shape.plain()
+                .with(Setting.HOSTS, theme == Theme.LEASES ? numbers.pick(3, 3, 5) : numbers.pick(3, 4, 4, 5, 6))
+                .with(Setting.TCP, numbers.pick(0, 1))
+                .with(Setting.CPU_US, numbers.pick(10, 300, 3000))
+                .with(Setting.DISK_US, numbers.pick(50, 1000, 5000))
+                .with(Setting.NET_US, numbers.pick(50, 500, 2000))
+                .with(Setting.CONNECTION_TIMEOUT_MS, numbers.pick(300, 2000));
+        InternalLimits limits = new InternalLimits((int) numbers.pick(100, 100, 1000, Limits.MAX_MESSAGE_BYTES), (int)
+                numbers.pick(2, 4, Limits.MAX_SESSIONS));
+        return new FleetSettings(
+                theme,
+                shape,
+                drawEngine(numbers, electionMs),
+                limits,
+                groups,
+                placement,
+                theme != Theme.LEASES && numbers.chance(30),
+                electionMs,
+                (int) numbers.pick(1, 1, 3),
+                numbers.pick(5, 30, 1_000_000));
+    }
+
+    private static EngineConfig drawEngine(SeededNumbers numbers, int electionMs) {
+        return new EngineConfig(
+                        (int) numbers.pick(1, 1, 2, 3, 4),
+                        (int) numbers.pick(1, 2),
+                        1,
+                        false,
+                        numbers.chance(30),
+                        Math.min(100, electionMs / 5),
+                        Limits.MAX_FRAME_BYTES,
+                        (int) numbers.pick(1, 4, 256),
+                        (int) numbers.pick(0, 200, 1 << 20),
+                        EngineConfig.DEFAULT.stuckAfterMs(),
+                        EngineConfig.DEFAULT.maxBytesInMemory(),
+                        numbers.chance(90))
+                .withMaxElections((int) numbers.pick(1, 2, 256));
+    }
+
+    int longestElectionMs() {
+        return electionMs * electionSpread;
+    }
+
+    @Override
+    public String toString() {
+        return theme + ", " + shape.get(Setting.HOSTS) + " hosts, " + groups + " groups, placement " + placement
+                + ", balancer " + balancer + ", election timeout " + electionMs + " to " + longestElectionMs()
+                + " ms, snapshots after " + snapshotEntries + " entries, " + limits + ", " + engine;
+    }
+}

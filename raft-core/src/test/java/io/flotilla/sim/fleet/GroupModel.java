@@ -1,0 +1,46 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.placement.Placement;
+import io.flotilla.statemachine.StateMachineKind;
+import java.util.List;
+
+/** What the simulation knows about one group. */
+final class GroupModel {
+    final long id;
+    final StateMachineKind kind;
+    final Creation creation;
+    final History history;
+    final Copies copies;
+
+    boolean destroyRequested;
+    /** A destruction was acknowledged, or some host has its tombstone. */
+    boolean destroyed;
+    /** The longest lease that was requested, in milliseconds. */
+    long longestLeaseMs;
+
+    private GroupModel(Cluster cluster, long id, List<FleetHost> members, StateMachineKind kind, ChainState initial) {
+        this.id = id;
+        this.kind = kind;
+        this.creation = new Creation(cluster, this, members);
+        this.history = new History(cluster, id, initial);
+        this.copies = new Copies();
+    }
+
+    /** Registers a group. Its replicas are started by their hosts' operators. */
+    static GroupModel add(
+            Cluster cluster, long id, List<FleetHost> members, StateMachineKind kind, ChainState initial) {
+        GroupModel group = new GroupModel(cluster, id, members, kind, initial);
+        cluster.groups.put(id, group);
+        cluster.log("create " + group + " on " + members + ", " + kind + ", from " + initial);
+        return group;
+    }
+
+    boolean isMetadata() {
+        return id == Placement.METADATA_GROUP;
+    }
+
+    @Override
+    public String toString() {
+        return isMetadata() ? "the metadata group" : "group " + id;
+    }
+}

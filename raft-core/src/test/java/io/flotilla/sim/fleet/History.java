@@ -1,0 +1,97 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.sim.check.Invariant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The commands of one group in the order in which they were first applied anywhere. The state only grows, so a read is
+ * linearizable if it returns a state of this history that is no older than the newest one at its start.
+ */
+final class History {
+    private final Cluster cluster;
+    private final long groupId;
+    /** Begins with the group's initial state. */
+    private final List<ChainState> states = new ArrayList<>();
+    /** By command id: the state after it. */
+    private final Map<Long, ChainState> applied = new HashMap<>();
+    /** The commands that failed with {@link Outcome#NOT_APPLIED}. */
+    private final Set<Long> refused = new HashSet<>();
+
+    History(Cluster cluster, long groupId, ChainState initial) {
+        this.cluster = cluster;
+        this.groupId = groupId;
+        states.add(initial);
+    }
+
+    ChainState latest() {
+        return states.get(states.size() - 1);
+    }
+
+    void onApplied(FleetHost host, long commandId, ChainState state) {
+        if (state.count() == latest().count() + 1) {
+            cluster.require(
+                    !applied.containsKey(commandId),
+                    Invariant.APPLIED_ONCE,
+                    () -> describe(commandId) + " is applied again");
+            cluster.require(
+                    !refused.contains(commandId), Invariant.NO_PHANTOMS, () -> describe(commandId) + " was refused");
+            cluster.require(
+                    state.equals(latest().next(commandId, state.index())),
+                    Invariant.STATE_MACHINE_SAFETY,
+                    () -> host + " applies " + describe(commandId) + " to another state");
+            states.add(state);
+            applied.put(commandId, state);
+        }
+        requireKnown(state, host + " reaches");
+    }
+
+    void requireKnown(ChainState state, String what) {
+        long position = state.count() - states.get(0).count();
+        cluster.require(
+                position >= 0
+                        && position < states.size()
+                        && states.get((int) position).equals(state),
+                Invariant.STATE_MACHINE_SAFETY,
+                () -> what + " " + state + ", which is not in the history of group " + groupId);
+    }
+
+    void onAcknowledged(long commandId, ProposalResult result) {
+        ChainState state = applied.get(commandId);
+        cluster.require(
+                state != null && state.count() == result.value() && state.index() == result.index(),
+                Invariant.ACKNOWLEDGED_STAYS,
+                () -> describe(commandId) + " has " + result + ", but led to " + state);
+    }
+
+    void onFailed(long commandId, FlotillaException failure) {
+        if (failure.outcome() != Outcome.UNKNOWN) {
+            cluster.require(
+                    applied.containsKey(commandId) == (failure.outcome() == Outcome.APPLIED),
+                    Invariant.NO_PHANTOMS,
+                    () -> describe(commandId) + " has the wrong outcome " + failure.outcome() + ": " + failure);
+        }
+        if (failure.outcome() == Outcome.NOT_APPLIED) {
+            refused.add(commandId);
+        }
+    }
+
+    void onRead(String what, ChainState atLeast, ChainState found) {
+        requireKnown(found, what + " returns");
+        cluster.require(
+                found.count() >= atLeast.count(),
+                Invariant.FRESH_READS,
+                () -> what + " of group " + groupId + " returns " + found + ", but began after " + atLeast);
+    }
+
+    private String describe(long commandId) {
+        return "command " + commandId + " of group " + groupId;
+    }
+}

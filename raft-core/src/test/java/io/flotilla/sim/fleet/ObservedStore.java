@@ -1,0 +1,156 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.LogStart;
+import io.flotilla.model.LogWrite;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.sim.World;
+import io.flotilla.sim.check.Invariant;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.StoreInfo;
+import io.flotilla.spi.StoredReplica;
+import io.flotilla.spi.WriteBatch;
+import java.util.List;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/** A host's log store. It keeps {@link Copies} up to date, and checks each deletion of a replica. */
+final class ObservedStore implements LogDb {
+    private final Cluster cluster;
+    private final FleetHost host;
+    private final LogDb store;
+
+    ObservedStore(Cluster cluster, FleetHost host, LogDb store) {
+        this.cluster = cluster;
+        this.host = host;
+        this.store = store;
+    }
+
+    @Override
+    public void save(WriteBatch batch) throws LogDbException {
+        store.save(batch);
+        cluster.world.count(World.DISK, host.number);
+        batch.removals().forEach(this::onDeleted);
+        for (WriteBatch.RecordWrite record : batch.records()) {
+            byte[] value = record.value();
+            if (value != null && RecordKeys.isReplicaKey(record.key()) && !isDeletedLater(batch, record)) {
+                onRecord(RecordCodec.decode(value, StoredRecord.class));
+            }
+        }
+        batch.writes().forEach(this::onWrite);
+    }
+
+    private static boolean isDeletedLater(WriteBatch batch, WriteBatch.RecordWrite record) {
+        List<WriteBatch.RecordWrite> records = batch.records();
+        return records.subList(records.indexOf(record), records.size()).stream()
+                .anyMatch(later -> later.key().equals(record.key()) && later.value() == null);
+    }
+
+    private void onDeleted(ReplicaKey key) {
+        GroupModel group = cluster.group(key.groupId());
+        Copies.Copy copy = group.copies.on(host.id);
+        if (copy == null || copy.replicaId != key.replicaId()) {
+            return;
+        }
+        copy.present = false;
+        cluster.log(host + " deletes " + key);
+        cluster.reach("replica deleted");
+        MembershipEntry committed = group.copies.committed();
+        if (copy.lost || committed == null) {
+            return;
+        }
+        if (committed.membership().features().destroyed()) {
+            group.destroyed = true;
+            return;
+        }
+        cluster.require(
+                !committed.membership().members().containsKey(key.replicaId()),
+                Invariant.DELETED_SAFELY,
+                () -> host + " deletes " + key + ", which is a member of " + committed);
+        cluster.require(
+                copy.witness || group.copies.anyLost() || group.copies.anyRestoredVoter(),
+                Invariant.DELETED_SAFELY,
+                () -> host + " deletes " + key + " before any voter has restored its state machine");
+    }
+
+    private void onRecord(StoredRecord record) {
+        if (record instanceof StoredRecord.GroupRecord created) {
+            Copies copies = cluster.group(created.groupId()).copies;
+            Copies.Copy copy = new Copies.Copy(
+                    host.id, created.replicaId(), created.founding().isWitness(created.replicaId()));
+            copies.add(copy);
+            if (created.founding().voters().containsKey(created.replicaId())) {
+                copies.onMemberships(copy, List.of(new MembershipEntry(1, 1, created.founding())));
+            }
+        } else if (record instanceof StoredRecord.MembershipsRecord changed) {
+            cluster.group(changed.groupId()).copies.onMemberships(copy(changed.groupId()), changed.entries());
+            cluster.onMembershipSaved.accept(cluster.group(changed.groupId()));
+        } else if (record instanceof StoredRecord.SnapshotRecord snapshot) {
+            copy(snapshot.groupId()).restoring = snapshot.installing();
+        }
+    }
+
+    private void onWrite(LogWrite write) {
+        Copies.Copy copy = copy(write.key().groupId());
+        LogStart start = write.start();
+        if (start != null) {
+            copy.lastIndex = start.index();
+            copy.lastTerm = start.term();
+        }
+        for (EntryBlock block : write.blocks()) {
+            copy.lastIndex = block.lastIndex();
+            copy.lastTerm = block.term();
+        }
+        copy.firstTerm = copy.firstTerm == 0 ? copy.lastTerm : copy.firstTerm;
+    }
+
+    private Copies.Copy copy(long groupId) {
+        Copies.Copy copy = cluster.group(groupId).copies.on(host.id);
+        if (copy == null) {
+            throw cluster.world.violated(
+                    Invariant.GONE_FOR_GOOD, host + " writes to group " + groupId + ", of which it has no replica");
+        }
+        return copy;
+    }
+
+    @Override
+    public String layout() {
+        return store.layout();
+    }
+
+    @Override
+    public List<RecoveredLog> recovered() {
+        return store.recovered();
+    }
+
+    @Override
+    public SortedMap<String, byte[]> records() {
+        return store.records();
+    }
+
+    @Override
+    public List<EntryBlock> read(ReplicaKey key, long low, long high, int maxBytes) throws LogDbException {
+        return store.read(key, low, high, maxBytes);
+    }
+
+    @Override
+    public @Nullable StoredReplica recover(ReplicaKey key, List<String> recordKeys) throws LogDbException {
+        return store.recover(key, recordKeys);
+    }
+
+    @Override
+    public StoreInfo info() {
+        return store.info();
+    }
+
+    @Override
+    public void close() throws LogDbException {
+        store.close();
+    }
+}

@@ -1,0 +1,143 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupInfo;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.sim.check.Invariant;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The recovery phase: all faults end, and the fleet must converge, release its memory and serve through every host. */
+final class Recovery {
+    /** Covers the longest backoff after failed restores and moves, and moves that run one at a time. */
+    private static final long CONVERGE_MS = 240_000;
+
+    private static final long POLL_MS = 1000;
+    private static final long IDLE_MS = 20_000;
+    private static final long SERVE_MS = 30_000;
+
+    private final Cluster cluster;
+    private final Calls calls;
+    private final Clients clients;
+    private final Convergence convergence;
+
+    Recovery(Cluster cluster, Calls calls, Clients clients) {
+        this.cluster = cluster;
+        this.calls = calls;
+        this.clients = clients;
+        this.convergence = new Convergence(cluster);
+    }
+
+    /** Blocks. Returns false if operators have made some group unrecoverable, so that the fleet cannot be healthy. */
+    boolean run() {
+        cluster.log("all faults end");
+        cluster.stage.heal();
+        for (FleetHost host : cluster.hosts) {
+            host.heal();
+            host.runningNode().undrain();
+        }
+        awaitConvergence();
+        awaitIdle();
+        for (GroupModel group : cluster.groups.values()) {
+            if (!group.isMetadata() && !group.destroyed && group.copies.isRecoverable()) {
+                cluster.hosts.forEach(host -> requireServed(group, host));
+            }
+        }
+        return convergence.isRecoverable();
+    }
+
+    private void awaitConvergence() {
+        long deadlineMs = cluster.nowMs() + CONVERGE_MS;
+        while (true) {
+            cluster.stage.runFor(POLL_MS);
+            cluster.hosts.forEach(FleetHost::requireNoFailure);
+            cluster.groups.values().forEach(this::repair);
+            Convergence.Problem problem = convergence.find();
+            if (problem == null) {
+                return;
+            }
+            cluster.require(cluster.nowMs() < deadlineMs, problem.invariant(), problem::message);
+        }
+    }
+
+    /** Does what the manual asks of an operator: replaces wiped members and removes deleted ones. */
+    private void repair(GroupModel group) {
+        GroupInfo leader = cluster.leaderInfo(group);
+        if (leader == null || !cluster.host(leader.leader().hostId()).pending.isEmpty()) {
+            return;
+        }
+        Map<String, MemberSpec> target = new TreeMap<>();
+        boolean needed = false;
+        for (Map.Entry<Long, Member> entry : leader.membership().members().entrySet()) {
+            Member member = entry.getValue();
+            FleetHost host = cluster.host(member.hostId());
+            boolean wiped = member.storeIncarnation() == 0
+                    ? group.copies.wasWiped(entry.getKey())
+                    : member.storeIncarnation() != host.runningNode().info().storeIncarnation();
+            boolean deleted = group.copies.wasDeleted(entry.getKey());
+            needed |= deleted || (wiped && !cluster.isManaged(group));
+            if (!deleted && member.target() != MemberRole.LEAVING && !member.witness()) {
+                target.put(host.id, new MemberSpec(member.target(), ""));
+            }
+        }
+        if (needed) {
+            target.put(leader.leader().hostId(), MemberSpec.voter(""));
+            calls.operate(
+                    cluster.host(leader.leader().hostId()),
+                    "repair " + group + " with " + target.keySet(),
+                    5000,
+                    (node, timeout) -> node.reconfigure(group.id, target, leader.membershipIndex(), timeout));
+        }
+    }
+
+    /** Placement polls in the background, so each host only has to be idle at some moment. */
+    private void awaitIdle() {
+        for (FleetHost host : cluster.hosts) {
+            long deadlineMs = cluster.nowMs() + IDLE_MS;
+            while (!host.pending.isEmpty() || !memoryGauges(host).isEmpty()) {
+                cluster.require(
+                        cluster.nowMs() < deadlineMs,
+                        Invariant.BOUNDED,
+                        () -> host + " is idle, but holds " + memoryGauges(host) + " and has not answered "
+                                + new TreeSet<>(host.pending.values()));
+                cluster.stage.runFor(70);
+            }
+        }
+    }
+
+    private SortedMap<String, Long> memoryGauges(FleetHost host) {
+        SortedMap<String, Long> gauges = new TreeMap<>(host.runningNode().info().underWay());
+        if (!convergence.isRecoverable()) {
+            // A group without a quorum keeps its uncommitted entries.
+            gauges.keySet()
+                    .retainAll(Set.of("proposal_bytes", "memory_lent_bytes", "forwarded_requests", "early_requests"));
+        }
+        return gauges;
+    }
+
+    /** A leader may still be transferred meanwhile, so a write is repeated if it fails. */
+    private void requireServed(GroupModel group, FleetHost host) {
+        long deadlineMs = cluster.nowMs() + SERVE_MS;
+        while (true) {
+            CompletableFuture<@Nullable FlotillaException> done = new CompletableFuture<>();
+            clients.write(group, host, 5000, done::complete);
+            cluster.stage.runUntil(done::isDone, SERVE_MS);
+            FlotillaException failure = done.join();
+            if (failure == null) {
+                return;
+            }
+            cluster.require(
+                    cluster.nowMs() < deadlineMs && !(failure instanceof FlotillaException.Busy),
+                    Invariant.LIVENESS,
+                    () -> group + " takes no write through " + host + ": " + failure);
+            cluster.stage.runFor(100);
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.HostHealth;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.sim.check.Invariant;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One host of a converged fleet has one lasting fault. Groups with a healthy quorum must stay available, placement must
+ * go on with its other work, and health must report the fault.
+ */
+final class SingleFault {
+    private enum Kind {
+        CRASH,
+        ISOLATED,
+        CUT_LINK,
+        STALLED_DISK,
+        DECLINES,
+        FAILS_TO_OPEN,
+        FAILS_TO_RESTORE
+    }
+
+    private static final long HOUR_MS = 3_600_000;
+    /** A leader gives up on its own store after 5 s, and steps down after 7 s and two election timeouts. */
+    private static final long STALL_DETECTION_MS = 8000;
+
+    private static final long MEASURED_MS = 20_000;
+    private static final long EVACUATE_MS = 180_000;
+    private static final long THINK_MS = 100;
+    /** Election timeouts for the failover, and again for all later interruptions together. */
+    private static final int FEW_TIMEOUTS = 4;
+
+    private final Cluster cluster;
+    private final Clients clients;
+    private final PlacementOperations placement;
+    private final Kind kind;
+    private final FleetHost victim;
+    /** The other end of a cut link. */
+    private final FleetHost peer;
+    /** A healthy host, through which all requests go. */
+    private final FleetHost gateway;
+
+    private final List<Probe> probes = new ArrayList<>();
+    private long measureFromMs;
+    private boolean over;
+    private boolean refusalReported;
+
+    SingleFault(Cluster cluster, Clients clients, PlacementOperations placement) {
+        this.cluster = cluster;
+        this.clients = clients;
+        this.placement = placement;
+        this.kind = cluster.numbers.chance(25) ? Kind.STALLED_DISK : cluster.pick(List.of(Kind.values()));
+        List<FleetHost> chosen = cluster.sample(cluster.hosts, 3);
+        this.victim = chosen.get(0);
+        this.peer = chosen.get(1);
+        this.gateway = chosen.get(2);
+    }
+
+    /** Blocks. The fault lasts until the next recovery phase. */
+    void run() {
+        cluster.log("single fault: " + kind + " of " + victim + ", requests through " + gateway);
+        cluster.reach("single fault " + kind);
+        List<GroupModel> healthy = cluster.liveGroups().stream()
+                .filter(group -> group.copies.canLose(victim.id))
+                .toList();
+        long leaseMs =
+                healthy.stream().mapToLong(group -> group.longestLeaseMs).max().orElse(0);
+        long fewTimeoutsMs = (long) FEW_TIMEOUTS * cluster.settings.longestElectionMs() + leaseMs;
+        long failoverMs = fewTimeoutsMs + (kind == Kind.STALLED_DISK ? STALL_DETECTION_MS : 0);
+        measureFromMs = cluster.nowMs() + failoverMs;
+        inject();
+        cluster.sample(healthy, 6).forEach(group -> probes.add(new Probe(group)));
+        probes.forEach(Probe::write);
+        boolean evacuates = cluster.settings.placement() && cluster.numbers.chance(60);
+        while (cluster.nowMs() < measureFromMs + MEASURED_MS) {
+            poll(evacuates);
+        }
+        over = true;
+        for (Probe probe : probes) {
+            probe.onProgress();
+            cluster.require(
+                    probe.blockedMs <= fewTimeoutsMs,
+                    Invariant.FAULT_CONTAINED,
+                    () -> probe.group + " was blocked for " + probe.blockedMs + " of " + MEASURED_MS + " ms by " + kind
+                            + " of " + victim);
+        }
+        requireVictimReported();
+        if (evacuates) {
+            awaitEvacuation(healthy);
+        }
+    }
+
+    private void inject() {
+        long untilMs = cluster.nowMs() + HOUR_MS;
+        switch (kind) {
+            case CRASH -> victim.crash();
+            case ISOLATED -> cluster.hosts.forEach(this::cutFrom);
+            case CUT_LINK -> cutFrom(peer);
+            case STALLED_DISK -> victim.stallDisk(HOUR_MS);
+            case DECLINES -> victim.application.declineUntilMs = untilMs;
+            case FAILS_TO_OPEN -> victim.application.failOpenUntilMs = untilMs;
+            case FAILS_TO_RESTORE -> victim.application.failRestoreUntilMs = untilMs;
+        }
+    }
+
+    private void cutFrom(FleetHost other) {
+        cluster.stage.partition(List.of(victim.id), List.of(other.id));
+    }
+
+    private void poll(boolean evacuates) {
+        PlacementConfig config = cluster.placementConfig();
+        if (evacuates
+                && config != null
+                && canEvacuate()
+                && PlacementOperations.staying(config).contains(peer.id)) {
+            placement.update(gateway, this::withPeerLeaving);
+        }
+        cluster.stage.runFor(1000);
+        long refusedAtMs = victim.application.firstRefusalMs;
+        if (refusedAtMs >= 0 && !refusalReported) {
+            String reason = kind == Kind.FAILS_TO_OPEN
+                    ? Application.OPEN_FAILURE
+                    : kind == Kind.FAILS_TO_RESTORE ? Application.RESTORE_FAILURE : "declin";
+            refusalReported = cluster.hosts.stream()
+                    .anyMatch(host -> host.runningNode().status().contains(reason));
+            cluster.require(
+                    refusalReported || cluster.nowMs() < refusedAtMs + 20_000,
+                    Invariant.HONEST_HEALTH,
+                    () -> "no host reports that " + victim + " has refused a replica: " + kind);
+        }
+    }
+
+    /** Three healthy hosts must remain. */
+    private boolean canEvacuate() {
+        return cluster.hosts.size() >= 5 && kind != Kind.CUT_LINK;
+    }
+
+    private PlacementConfig withPeerLeaving(PlacementConfig config) {
+        PlacementConfig next = config;
+        for (FleetHost host : cluster.hosts) {
+            next = next.withHost(host.id, new PlacementConfig.Host("", "", false));
+        }
+        return PlacementOperations.withLeaver(next, peer.id);
+    }
+
+    private void awaitEvacuation(List<GroupModel> healthy) {
+        long deadlineMs = cluster.nowMs() + EVACUATE_MS;
+        for (GroupModel group : healthy) {
+            while (canEvacuate() && cluster.isManaged(group) && group.copies.on(peer.id) != null) {
+                cluster.require(
+                        cluster.nowMs() < deadlineMs,
+                        Invariant.FAULT_CONTAINED,
+                        () -> group + " does not leave " + peer + " because of " + kind + " of " + victim);
+                poll(true);
+            }
+        }
+    }
+
+    private void requireVictimReported() {
+        boolean serves = probes.stream().noneMatch(probe -> victim.info(probe.group.id) != null);
+        if ((kind == Kind.ISOLATED || kind == Kind.STALLED_DISK) && !serves) {
+            HostHealth health = victim.runningNode().health();
+            String reason = kind == Kind.ISOLATED ? "not connected" : "stalled";
+            cluster.require(
+                    !health.ready() && health.problems().stream().anyMatch(line -> line.contains(reason)),
+                    Invariant.HONEST_HEALTH,
+                    () -> victim + " has " + kind + ", but reports " + health);
+        }
+    }
+
+    /** Writes to one group, one request at a time, and adds up the long waits. */
+    private final class Probe {
+        final GroupModel group;
+        long progressMs;
+        long blockedMs;
+
+        Probe(GroupModel group) {
+            this.group = group;
+        }
+
+        void write() {
+            if (!over) {
+                clients.write(group, gateway, cluster.settings.electionMs(), failure -> {
+                    if (failure == null) {
+                        onProgress();
+                    }
+                    cluster.after(THINK_MS, this::write);
+                });
+            }
+        }
+
+        void onProgress() {
+            long waitMs = cluster.nowMs() - Math.max(progressMs, measureFromMs) - THINK_MS;
+            blockedMs += waitMs > cluster.settings.electionMs() / 2 ? waitMs : 0;
+            progressMs = cluster.nowMs();
+        }
+    }
+}
