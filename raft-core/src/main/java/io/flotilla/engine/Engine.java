@@ -31,7 +31,6 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.MemoryBudget;
-import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.DistantProposal;
@@ -338,13 +337,12 @@ public final class Engine {
 
     /** Hands over a proposal for a group that has no replica here, which goes to a host that has one; false, and it is not, if too much is under way. Any thread. */
     public boolean offerDistant(Proposal proposal, @Nullable String toHost) {
-        long weight = ProposalBatcher.weight(proposal);
-        if (!distantProposals.admit(weight)) {
+        if (!proposal.chargeTo(distantProposals)) {
             return false;
         }
         boolean taken = worker(workerOf(proposal.groupId())).offer(new DistantProposal(proposal, toHost));
         if (!taken) {
-            distantProposals.release(weight);
+            proposal.release();
         }
         return taken;
     }

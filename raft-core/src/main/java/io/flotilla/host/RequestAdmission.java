@@ -9,7 +9,6 @@ import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
 import io.flotilla.model.EntryKind;
 import io.flotilla.replica.MembershipTargets;
-import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.request.CallerFuture;
@@ -87,12 +86,11 @@ public final class RequestAdmission {
         if (engine.isStoreFull()) {
             return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
         }
-        long weight = ProposalBatcher.weight(proposal);
-        if (!handle.admit(weight)) {
+        if (!proposal.chargeTo(handle.limit())) {
             return handle.busy();
         }
         if (!engine.worker(handle.worker()).offer(proposal)) {
-            handle.release(weight);
+            proposal.release();
             return inboxFull();
         }
         return null;

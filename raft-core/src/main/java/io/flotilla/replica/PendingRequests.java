@@ -112,6 +112,11 @@ final class PendingRequests {
     // ---- arrival ----------------------------------------------------------------------------------------------------
 
     void add(Proposal proposal) {
+        // Batches are released to this replica's limit, but its predecessor may have admitted the proposal.
+        if (!proposal.chargeTo(handle.limit())) {
+            services.fail(proposal, handle.busy());
+            return;
+        }
         proposals.waiting().addLast(proposal);
         mayHaveCalls |= proposal.kind() == GroupCall.KIND;
         mayHaveSessionEntries |= proposal.kind() == EntryKind.SESSION;
@@ -220,7 +225,7 @@ final class PendingRequests {
                 services.forward(proposal, replica.hostOf(leader), handle);
                 continue;
             }
-            release(proposal);
+            proposal.release();
             services.fail(
                     proposal,
                     leader == 0
@@ -244,10 +249,10 @@ final class PendingRequests {
                                 && taken.add(proposal));
         for (Proposal proposal : taken) {
             if (proposal.kind() == GroupCall.KIND) {
-                var unused = proposal.whenComplete((result, cause) -> release(proposal));
+                var unused = proposal.whenComplete((result, cause) -> proposal.release());
                 services.serve(proposal);
             } else {
-                release(proposal);
+                proposal.release();
                 services.fail(
                         proposal,
                         new FlotillaException.SessionExpired(
@@ -356,7 +361,7 @@ final class PendingRequests {
         changes.onRemoved();
         // These were never appended, so they can be routed to the remaining members.
         for (Proposal proposal : proposals.takeWaiting()) {
-            release(proposal);
+            proposal.release();
             services.fail(proposal, new FlotillaException.NoLeader(key.groupId()));
         }
     }
@@ -369,7 +374,7 @@ final class PendingRequests {
         List<Proposal> appended = new ArrayList<>(0);
         proposals.expire(nowNs, protocolNowNs, waiting, appended);
         for (Proposal proposal : waiting) {
-            release(proposal);
+            proposal.release();
             services.fail(proposal, late(Outcome.NOT_APPLIED));
         }
         List<ReadRequest> lateReads = new ArrayList<>(0);
@@ -439,7 +444,7 @@ final class PendingRequests {
     /** Tells every caller that waits here. */
     void failAll(FlotillaException cause) {
         for (Proposal proposal : proposals.takeWaiting()) {
-            release(proposal);
+            proposal.release();
             services.fail(proposal, cause);
         }
         failAllAppended(cause);
@@ -479,10 +484,6 @@ final class PendingRequests {
 
     private void abandon(LookupTask lookup, FlotillaException cause) {
         services.settle(() -> lookup.abandon(cause));
-    }
-
-    private void release(Proposal proposal) {
-        handle.release(ProposalBatcher.weight(proposal));
     }
 
     private FlotillaException tooMany(String what, int limit) {

@@ -20,21 +20,8 @@ public final class ProposalBatcher {
      */
     private static final int MAX_UNCOMMITTED_BLOCKS = 3;
 
-    /** What a proposal costs beside its payload: its objects. Bounds the number of tiny proposals. */
-    private static final int PROPOSAL_OVERHEAD_BYTES = 64;
-
     private final ArrayList<byte[]> payloads = new ArrayList<>();
     private final ArrayList<Proposal> batched = new ArrayList<>();
-
-    /** What a proposal counts against its group's limit, in bytes. */
-    public static long weight(Proposal proposal) {
-        return weight(proposal.payload().length);
-    }
-
-    /** What a proposal of that many bytes counts against its group's limit, in bytes. */
-    public static long weight(int payloadLength) {
-        return (long) payloadLength + PROPOSAL_OVERHEAD_BYTES;
-    }
 
     /** Appends what waits, as far as the leader takes it now; the rest stays. */
     void append(RaftNode raft, PendingProposals pending, long groupUid, long nowNs, Measurements metrics) {
@@ -72,7 +59,7 @@ public final class ProposalBatcher {
             payloads.add(proposal.payload());
             length += EntryBlock.ENTRY_HEADER_LENGTH + proposal.payload().length;
             batched.add(proposal);
-            bytes += weight(proposal);
+            bytes += proposal.takeCharge();
             earliest = Math.min(earliest, proposal.deadlineNs());
         }
         Proposal[] slots = batched.toArray(new Proposal[0]);

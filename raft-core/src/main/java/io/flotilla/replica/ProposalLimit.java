@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.request.MemoryLimit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -13,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *   │ portions  │ bytes under way      │      until it is retired: bytes ≤ portions × PORTION_BYTES
  * </pre>
  */
-public final class ProposalLimit {
+public final class ProposalLimit implements MemoryLimit {
     private static final int BYTES_BITS = 40;
     private static final long BYTES_MASK = (1L << BYTES_BITS) - 1;
     private static final long ONE_PORTION = 1L << BYTES_BITS;
@@ -33,6 +34,7 @@ public final class ProposalLimit {
     }
 
     /** Counts {@code bytes}; false, and nothing counted, when one of the limits is reached. */
+    @Override
     public boolean admit(long bytes) {
         while (true) {
             // Not add, look and take back: meanwhile others would be refused for what is refused here.
@@ -52,6 +54,7 @@ public final class ProposalLimit {
     }
 
     /** Gives back what {@link #admit} counted. */
+    @Override
     public void release(long bytes) {
         long left = state.addAndGet(-bytes);
         if ((left & BYTES_MASK) == 0 || borrowed(left) - (left & BYTES_MASK) > 2 * MemoryBudget.PORTION_BYTES) {

@@ -124,17 +124,12 @@ public final class ReplicaHandle {
         fetchedBytes = bytes;
     }
 
-    /** Counts {@code bytes} against the limits of proposals of the group and of the host; false, and nothing counted, when one is reached. */
-    public boolean admit(long bytes) {
-        return limit.admit(bytes);
-    }
-
-    /** What {@link #admit} counts against. */
+    /** The limit on the proposals of this replica, which borrows from that of the host. */
     public ProposalLimit limit() {
         return limit;
     }
 
-    /** Why {@link #admit} refused. */
+    /** Why {@link #limit} refused a proposal. */
     public FlotillaException busy() {
         long used = limit.bytes();
         String reached = used + Limits.MAX_PAYLOAD_BYTES > config.maxUncommittedBytes()
@@ -153,8 +148,8 @@ public final class ReplicaHandle {
                 : new FlotillaException.LookupFailed(cause);
     }
 
-    /** Gives back what {@link #admit} counted. */
-    public void release(long bytes) {
+    /** Gives back the bytes of an appended batch. */
+    void release(long bytes) {
         limit.release(bytes);
     }
 

@@ -8,7 +8,6 @@ import io.flotilla.engine.runtime.CallbackExecutor;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Timers;
-import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.DelayRequest;
@@ -34,11 +33,11 @@ import org.jspecify.annotations.Nullable;
 public final class DeferredRequests {
     private static final int MAX_WAITING = 65_536;
 
-    /** @param limits of its group, against which a proposal counts; null for all others */
+    /** @param limits the replica that a proposal waits for; null for other requests, or if there is none */
     private record Early(Request request, @Nullable ReplicaHandle limits) {
         void release() {
-            if (limits != null && request instanceof Proposal proposal) {
-                limits.release(ProposalBatcher.weight(proposal));
+            if (request instanceof Proposal proposal) {
+                proposal.release();
             }
         }
     }
@@ -136,8 +135,7 @@ public final class DeferredRequests {
             return false;
         }
         ReplicaHandle limits = limits(request);
-        if (request instanceof Proposal proposal
-                && (limits == null || !limits.admit(ProposalBatcher.weight(proposal)))) {
+        if (request instanceof Proposal proposal && (limits == null || !proposal.chargeTo(limits.limit()))) {
             return false;
         }
         Early early = new Early(request, limits);

@@ -4,9 +4,6 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.codec.HostResponse;
-import io.flotilla.replica.ProposalBatcher;
-import io.flotilla.replica.ProposalLimit;
-import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.PartRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
@@ -27,11 +24,10 @@ import org.jspecify.annotations.Nullable;
 public final class PendingForwards {
     private static final int WORKER_BITS = 8;
 
-    /** {@code origin} counts the bytes of a proposal until it is answered. */
-    private record Sent(String hostId, Request request, ProposalLimit origin) {
+    private record Sent(String hostId, Request request) {
         Request taken() {
             if (request instanceof Proposal proposal) {
-                origin.release(ProposalBatcher.weight(proposal));
+                proposal.release();
             }
             return request;
         }
@@ -61,14 +57,9 @@ public final class PendingForwards {
     }
 
     /** Notes a request; the id to send it under. */
-    long add(String hostId, Request request, ReplicaHandle origin) {
-        return add(hostId, request, origin.limit());
-    }
-
-    /** As {@link #add(String, Request, ReplicaHandle)}, for one that counts against this limit. */
-    long add(String hostId, Request request, ProposalLimit origin) {
+    long add(String hostId, Request request) {
         long requestId = (next++ << WORKER_BITS) | worker;
-        sent.put(requestId, new Sent(hostId, request, origin));
+        sent.put(requestId, new Sent(hostId, request));
         return requestId;
     }
 

@@ -11,7 +11,6 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
-import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.DistantProposal;
@@ -120,10 +119,10 @@ public final class RemoteGroupRouter {
         } else if (search != null) {
             search.waiting.add(proposal);
         } else if (destroyed.contains(groupId)) {
-            limit.release(ProposalBatcher.weight(proposal));
+            proposal.release();
             userCode.fail(proposal, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
         } else if (at != null && !peers.pins().loads().isDraining(at.leaderHost, timers.nowNs())) {
-            forwarding.send(proposal, at.leaderHost, at.groupUid, limit);
+            forwarding.send(proposal, at.leaderHost, at.groupUid);
         } else {
             search = new Search(timers.nowNs());
             search.waiting.add(proposal);
@@ -137,19 +136,18 @@ public final class RemoteGroupRouter {
         if (distant.toHost() == null) {
             propose(distant.proposal());
         } else {
-            forwarding.send(distant.proposal(), distant.toHost(), 0, limit);
+            forwarding.send(distant.proposal(), distant.toHost(), 0);
         }
     }
 
     /** Serves a host call from a peer on the pool for user code. It counts against the limit while it is queued. */
     public void serve(Proposal call, GroupEvents events) {
-        long weight = ProposalBatcher.weight(call);
-        if (!limit.admit(weight)) {
+        if (!call.chargeTo(limit)) {
             call.completeExceptionally(new FlotillaException.Busy("too many host calls are queued; back off"));
             return;
         }
         userCode.runOnPool(() -> {
-            limit.release(weight);
+            call.release();
             var unused = events.onCall(call, 0).whenComplete((answer, cause) -> {
                 if (cause == null) {
                     call.answer(answer);
@@ -162,7 +160,7 @@ public final class RemoteGroupRouter {
 
     /** Takes over a proposal whose local replica is gone, and which counts against no limit. */
     public void adopt(Proposal proposal) {
-        if (proposal.routing() != Routing.LOCAL_ONLY && limit.admit(ProposalBatcher.weight(proposal))) {
+        if (proposal.routing() != Routing.LOCAL_ONLY && proposal.chargeTo(limit)) {
             propose(proposal);
         } else {
             userCode.fail(proposal, new FlotillaException.NoLeader(proposal.groupId()));
@@ -184,7 +182,7 @@ public final class RemoteGroupRouter {
         }
         if (proposal.routing() != Routing.FORWARD
                 || proposal.deadlineNs() - timers.nowNs() <= 0
-                || !limit.admit(ProposalBatcher.weight(proposal))) {
+                || !proposal.chargeTo(limit)) {
             return false;
         }
         // Who has just been asked says the same again: the next round is soon enough.
@@ -228,7 +226,7 @@ public final class RemoteGroupRouter {
                 known.clear();
             }
             known.put(at.groupId(), new Place(at.leaderHost(), at.groupUid()));
-            search.waiting.forEach(proposal -> forwarding.send(proposal, at.leaderHost(), at.groupUid(), limit));
+            search.waiting.forEach(proposal -> forwarding.send(proposal, at.leaderHost(), at.groupUid()));
         } else {
             endRound(at.groupId(), search);
         }
@@ -267,7 +265,7 @@ public final class RemoteGroupRouter {
         search.waiting.removeIf(proposal -> {
             boolean fails = which.test(proposal);
             if (fails) {
-                limit.release(ProposalBatcher.weight(proposal));
+                proposal.release();
                 userCode.fail(proposal, cause);
             }
             return fails;
@@ -276,10 +274,9 @@ public final class RemoteGroupRouter {
 
     /** A replica of the group has come to this host. */
     private void handOver(Proposal proposal) {
-        long weight = ProposalBatcher.weight(proposal);
-        limit.release(weight);
+        proposal.release();
         Replica replica = localReplica(proposal.groupId());
-        if (replica == null || !replica.handle().admit(weight)) {
+        if (replica == null || !proposal.chargeTo(replica.handle().limit())) {
             userCode.fail(proposal, new FlotillaException.NoLeader(proposal.groupId()));
         } else {
             place.accept(proposal);

@@ -21,8 +21,6 @@ import io.flotilla.model.EntryKind;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
 import io.flotilla.replica.MembershipTargets;
-import io.flotilla.replica.ProposalBatcher;
-import io.flotilla.replica.ProposalLimit;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Measurements;
@@ -94,22 +92,22 @@ public final class RequestForwarder {
 
     // ---- to other hosts ---------------------------------------------------------------------------------------------
 
-    /** Sends a proposal; what {@code origin} admitted is given back with its answer. */
+    /** Sends a proposal, which is released when it is answered. */
     public void send(Proposal proposal, String leaderHost, ReplicaHandle origin) {
-        send(proposal, leaderHost, origin.groupUid(), origin.limit());
+        send(proposal, leaderHost, origin.groupUid());
     }
 
     /** As {@link #send(Proposal, String, ReplicaHandle)}, whether there is a replica here or not. */
-    public void send(Proposal proposal, String leaderHost, long groupUid, ProposalLimit origin) {
+    public void send(Proposal proposal, String leaderHost, long groupUid) {
         if (proposal.kind() != EntryKind.COMMAND && peers.pins().lacksFeature(leaderHost, Handshake.CALLS)) {
-            origin.release(ProposalBatcher.weight(proposal));
+            proposal.release();
             fail(
                     proposal,
                     new FlotillaException.Unsupported("host " + leaderHost + ", the leader of group "
                             + proposal.groupId() + ", runs a release without this call; upgrade it first"));
             return;
         }
-        long requestId = forwards.add(leaderHost, proposal, origin);
+        long requestId = forwards.add(leaderHost, proposal);
         HostRequest request = new HostRequest.Propose(
                 requestId, proposal.groupId(), groupUid, timeoutMs(proposal), proposal.payload(), proposal.kind());
         if (proposal.kind() == GroupCall.HOST_KIND && peers.pins().isOwn(leaderHost)) {
@@ -120,7 +118,7 @@ public final class RequestForwarder {
     }
 
     public void send(TransferRequest transfer, String leaderHost, ReplicaHandle origin) {
-        long requestId = forwards.add(leaderHost, transfer, origin);
+        long requestId = forwards.add(leaderHost, transfer);
         outbound.send(
                 leaderHost,
                 new HostRequest.Transfer(
@@ -142,7 +140,7 @@ public final class RequestForwarder {
     }
 
     public void send(PartRequest part, String host, ReplicaHandle origin) {
-        long requestId = forwards.add(host, part, origin);
+        long requestId = forwards.add(host, part);
         outbound.send(
                 host,
                 new HostRequest.SnapshotPart(
@@ -296,7 +294,7 @@ public final class RequestForwarder {
         if (propose.payload().length > Limits.MAX_PAYLOAD_BYTES + headerLength) {
             proposal.completeExceptionally(
                     new FlotillaException.PayloadTooBig(propose.payload().length, Limits.MAX_PAYLOAD_BYTES));
-        } else if (handle.admit(ProposalBatcher.weight(proposal))) {
+        } else if (proposal.chargeTo(handle.limit())) {
             proposal.start(timers.nowNs());
             place.accept(proposal);
         } else {

@@ -8,7 +8,6 @@ import io.flotilla.codec.HostResponse;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.model.Membership;
 import io.flotilla.replica.MemoryBudget;
-import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Proposal;
 import io.flotilla.rsm.ReplicaMachine;
@@ -32,8 +31,8 @@ class PendingForwardsTest {
                 Membership.ofVoters(new TreeMap<>(Map.of(1L, "h1"))),
                 new ReplicaMachine(CounterMachine.factory().make(1, 1), 0),
                 new MemoryBudget(1 << 20));
-        assertThat(origin.admit(ProposalBatcher.weight(proposal))).isTrue();
-        requestId = forwards.add("h2", proposal, origin);
+        assertThat(proposal.chargeTo(origin.limit())).isTrue();
+        requestId = forwards.add("h2", proposal);
     }
 
     @Test
@@ -55,9 +54,7 @@ class PendingForwardsTest {
     @Test
     void namesAreOfTheirWorkerAndOfTheirIncarnation() {
         assertThat(PendingForwards.workerOf(requestId)).isEqualTo(3);
-        assertThat(new PendingForwards(3, -1L).add("h2", proposal, origin))
-                .isPositive()
-                .isNotEqualTo(requestId);
+        assertThat(new PendingForwards(3, -1L).add("h2", proposal)).isPositive().isNotEqualTo(requestId);
     }
 
     @Test
