@@ -37,6 +37,7 @@ public final class LmdbCompaction {
      * @param databases the names of all its databases; empty if it uses only the unnamed one
      */
     public static void rewrite(Path directory, List<String> databases) throws IOException {
+        LmdbLibrary.load();
         Path file = directory.resolve(FILE);
         Path copy = directory.resolve(COPY);
         long mapBytes = 2 * Files.size(file) + 4 * TRANSACTION_BYTES;

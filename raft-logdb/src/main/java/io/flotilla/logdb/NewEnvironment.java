@@ -38,6 +38,7 @@ public final class NewEnvironment {
      * @throws org.lmdbjava.LmdbException if the environment cannot be created
      */
     public static void makeIfAbsent(Path directory, String name, int mode) throws IOException {
+        LmdbLibrary.load();
         if (!Files.exists(directory.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
             make(directory, name, mode);
         }

@@ -40,6 +40,7 @@ public final class ReaderSlots {
      * @throws org.lmdbjava.LmdbException if the environment cannot be opened
      */
     public static void prepare(Path directory, int count) throws IOException {
+        LmdbLibrary.load();
         int bytes = HEAD_BYTES + count * SLOT_BYTES;
         Path slots = directory.resolve(FILE);
         boolean inUse = Files.isRegularFile(slots, LinkOption.NOFOLLOW_LINKS) && !writeAnew(slots, bytes);

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.lmdbjava.Meta;
 
 /** What LMDB needs of a machine: a file system whose maps and locks hold, and a place from which its native library can be loaded. */
 final class StoreDisk {
@@ -60,7 +59,7 @@ final class StoreDisk {
 
     private static void requireLibrary() throws LogDbException {
         try {
-            var unused = Meta.version();
+            LmdbLibrary.load();
         } catch (LinkageError e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             String reason =
