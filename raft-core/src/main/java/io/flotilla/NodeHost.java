@@ -100,7 +100,6 @@ public final class NodeHost implements AutoCloseable {
      * the state machine is closed. Fails with {@link FlotillaException.UnknownGroup} if there is nothing to stop.
      */
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
-        requireOpen();
         return host.lifecycle.stop(groupId);
     }
 
@@ -240,15 +239,19 @@ public final class NodeHost implements AutoCloseable {
      * forwarded to it. Its replicas keep voting and serving. Until {@link #undrain} or a restart, it is given no
      * leaderships and passes on any that it wins.
      *
-     * @return the ids of the groups that it still leads, because no other voter could take over before the timeout
+     * @return the ids of the groups that it still leads, because no other voter could take over before the timeout.
+     *     Fails with {@link FlotillaException.Stopped} if {@link #close} was called before
      */
     public CompletableFuture<List<Long>> drain(Duration timeout) {
-        return host.engine.drain(Request.timeoutNs(timeout));
+        return host.drain(Request.timeoutNs(timeout));
     }
 
-    /** Ends a {@link #drain}, so that this host is given leaderships again once its peers have heard of it. */
+    /**
+     * Ends a {@link #drain}, so that this host is given leaderships again once its peers have heard of it. Does nothing
+     * after {@link #close} was called.
+     */
     public void undrain() {
-        host.engine.undrain();
+        host.undrain();
     }
 
     /**
@@ -446,7 +449,12 @@ public final class NodeHost implements AutoCloseable {
 
     /**
      * {@linkplain #drain Drains} for up to 2 s, then stops the replicas, workers and transport, and closes the log
-     * store. Blocks. Each shutdown step that hangs is abandoned after 5 s. Idempotent.
+     * store. Blocks. Each shutdown step that hangs is abandoned after 5 s. Idempotent: a concurrent call waits for the
+     * first one.
+     *
+     * <p>Calls that are in flight complete, or fail with a {@link FlotillaException}. Later requests fail with
+     * {@link FlotillaException.Stopped}; methods that only report state, such as {@link #health}, keep working. The data
+     * directory is unlocked on return, unless a thread that can write to the log store is stuck.
      */
     @Override
     public void close() {

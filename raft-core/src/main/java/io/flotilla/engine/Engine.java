@@ -22,7 +22,6 @@ import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SaveThreads;
 import io.flotilla.engine.runtime.ThreadRunner;
-import io.flotilla.engine.runtime.Uninterruptible;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
@@ -51,14 +50,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,10 +67,7 @@ public final class Engine {
     /** Of all proposals under way whose groups have no replica here. */
     private static final long MAX_DISTANT_BYTES = 64 << 20;
 
-    private static final long STOP_TIMEOUT_MS = 5_000;
-    private static final long DRAIN_TIMEOUT_MS = 2_000;
-    private static final int CLOSING_TASKS = 256;
-
+    private final EngineContext context;
     private final LogDb store;
     private final Transport transport;
     private final HostIdentity identity;
@@ -155,7 +148,7 @@ public final class Engine {
         this.transfers = new SnapshotTransfers(config.snapshotLimits(), snapshots, clock);
         this.addresses = new AddressBook(
                 config.hostId(), config.advertisedAddress(), transport, config.addresses(), store.records());
-        EngineContext context = new EngineContext(
+        this.context = new EngineContext(
                 engine,
                 InternalLimits.of(config.agentRunner()),
                 clock,
@@ -516,74 +509,21 @@ public final class Engine {
      * @return false if a thread that uses the store did not end, so that it stays open and the directory must stay locked
      */
     public boolean close(CompletableFuture<?> starts, List<Runnable> lastWork) {
-        if (!awaitUninterruptibly(starts, STOP_TIMEOUT_MS)) {
-            LOG.error("a state machine is still opening; it will be closed when it returns");
-        }
-        if (!awaitUninterruptibly(drain(Limits.MAX_TIMEOUT.toNanos(), false), DRAIN_TIMEOUT_MS)) {
-            LOG.info("some leadership transfers did not finish before shutdown");
-        }
-        boolean ended = true;
-        for (AgentRunner.Running run : stepRuns) {
-            ended &= uninterruptibly(run::stop, STOP_TIMEOUT_MS);
-        }
-        transport.close();
-        FlotillaException stopped = ActiveReplicas.stopped("host " + identity.hostId());
-        finishUserCode(lastWork, stopped);
-        for (StepWorker worker : workers) {
-            worker.close(stopped);
-        }
-        for (AgentRunner.Running run : storeRuns) {
-            ended &= uninterruptibly(run::stop, STOP_TIMEOUT_MS);
-        }
+        EngineShutdown shutdown =
+                new EngineShutdown(context, threads, ActiveReplicas.stopped("host " + identity.hostId()));
+        shutdown.awaitStarts(starts);
+        shutdown.awaitDrain(drain(Limits.MAX_TIMEOUT.toNanos(), false));
+        boolean ended = shutdown.stopAgents(stepRuns);
+        shutdown.closeTransport();
+        shutdown.stopUserCode(lastWork);
+        shutdown.failCalls(workers);
+        ended &= shutdown.stopAgents(storeRuns);
         if (!ended) {
             LOG.error("a thread did not stop in time; the log store stays open, and its directory locked, until"
                     + " the process exits");
             return false;
         }
-        try {
-            store.close();
-        } catch (LogDbException e) {
-            LOG.warn("cannot close the log store: {}", e.getMessage());
-        }
+        shutdown.closeStore(store);
         return true;
-    }
-
-    /** Runs the last user code, where user code runs, and stops its threads; one that hangs is left behind. */
-    private void finishUserCode(List<Runnable> lastWork, FlotillaException cause) {
-        boolean ended = saveThreads.stop(STOP_TIMEOUT_MS, cause);
-        ended &= transfers.stop(STOP_TIMEOUT_MS, cause);
-        ended &= readPool.stop(STOP_TIMEOUT_MS, cause);
-        List<CompletableFuture<@Nullable Void>> all = new ArrayList<>();
-        // A few tasks share the work, because the pool's queue is smaller than the number of replicas can be.
-        Queue<Runnable> remaining = new ConcurrentLinkedQueue<>(lastWork);
-        for (int i = 0; i < Math.min(lastWork.size(), CLOSING_TASKS); i++) {
-            CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-            all.add(done);
-            boolean taken = applyPool.offer(() -> {
-                for (Runnable work = remaining.poll(); work != null; work = remaining.poll()) {
-                    work.run();
-                }
-                done.complete(null);
-            });
-            if (!taken) {
-                LOG.warn("the queue for user code is full; a state machine is left open");
-                done.complete(null);
-            }
-        }
-        if (!awaitUninterruptibly(CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)), STOP_TIMEOUT_MS)) {
-            LOG.error("not every state machine was closed in time");
-        }
-        ended &= applyPool.stop(STOP_TIMEOUT_MS, cause);
-        if (!ended) {
-            LOG.error("abandoning threads that are stuck in user code");
-        }
-    }
-
-    private boolean awaitUninterruptibly(CompletableFuture<?> future, long timeoutMs) {
-        return uninterruptibly(remainingMs -> threads.await(future, remainingMs), timeoutMs);
-    }
-
-    private boolean uninterruptibly(LongPredicate wait, long timeoutMs) {
-        return Uninterruptible.await(clock, timeoutMs, wait);
     }
 }

@@ -553,11 +553,15 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
 
     /** The host closes and the worker's thread has ended: what came back last is taken, whoever still waits is told. */
     void close(FlotillaException cause) {
-        drainReports();
-        end(cause);
+        try {
+            drainReports();
+        } finally {
+            end(cause);
+        }
     }
 
     private void end(FlotillaException cause) {
+        userCode.end(cause); // first: once the inbox has ended, callers' threads complete futures through it
         downloads.end();
         uploads.end();
         forwarding.end(cause);
@@ -569,7 +573,6 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         records.end(cause);
         drainer.end();
         deletion.fail(cause);
-        userCode.abandon(cause);
     }
 
     /** Returns a future that follows {@code done}, which this worker will complete, where user code runs. */

@@ -5,12 +5,14 @@ import io.flotilla.GroupInfo;
 import io.flotilla.HostInfo;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.config.LeaderBalancing;
+import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.runtime.FileDirectoryGuard;
 import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.engine.runtime.SystemClock;
+import io.flotilla.engine.runtime.Uninterruptible;
 import io.flotilla.host.placement.HostPlacement;
 import io.flotilla.host.placement.MetadataMachine;
 import io.flotilla.replica.ReplicaHandle;
@@ -30,6 +32,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the parts of a host in the order of their dependencies, and shuts them down. */
@@ -54,6 +58,8 @@ public final class HostAssembly {
     private final LogDb store;
     private final List<AgentRunner.Running> agents = new ArrayList<>();
     private final CountDownLatch closed = new CountDownLatch(1);
+    /** The thread that runs the shutdown; null until {@link #close} is called. */
+    private final AtomicReference<@Nullable Thread> closingThread = new AtomicReference<>();
 
     private HostAssembly(NodeHostConfig config, DirectoryGuard.Guarded directory)
             throws LogDbException, TransportException {
@@ -152,21 +158,54 @@ public final class HostAssembly {
         closed.await();
     }
 
-    /** Drains and stops the host. An interrupt does not cut this short. */
-    public void close() {
-        if (!lifecycle.close()) {
-            return;
-        }
-        boolean interrupted = Thread.interrupted();
-        agents.forEach(agent -> agent.stop(AGENT_STOP_MS));
-        List<Runnable> closing = new ArrayList<>();
-        for (ReplicaHandle handle : replicas.all()) {
-            handle.machine().stopSaving();
-            closing.add(() -> {
-                var unused = MachineOpener.release(handle);
-            });
-        }
+    /** Fails once the host is closing, because {@link #close} then runs its own drain. */
+    public CompletableFuture<List<Long>> drain(long timeoutNs) {
         try {
+            lifecycle.requireOpen();
+        } catch (FlotillaException.Stopped e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        return engine.drain(timeoutNs);
+    }
+
+    /** Does nothing once the host is closing, so that it cannot end the drain of {@link #close}. */
+    public void undrain() {
+        if (!lifecycle.isClosed()) {
+            engine.undrain();
+        }
+    }
+
+    /** Drains and stops the host, or waits for the thread that does. An interrupt does not cut this short. */
+    public void close() {
+        Thread first = closingThread.compareAndExchange(null, Thread.currentThread());
+        if (first == null) {
+            shutDown();
+        } else if (!first.equals(Thread.currentThread())) { // a callback that the shutdown runs must not wait for it
+            Uninterruptible.await(engine.clock(), Limits.MAX_TIMEOUT.toMillis(), this::awaitClosed);
+        }
+    }
+
+    private boolean awaitClosed(long timeoutMs) {
+        try {
+            return closed.await(timeoutMs, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    private void shutDown() {
+        lifecycle.close();
+        boolean interrupted = Thread.interrupted();
+        try {
+            agents.forEach(agent -> agent.stop(AGENT_STOP_MS));
+            List<Runnable> closing = new ArrayList<>();
+            for (ReplicaHandle handle : replicas.all()) {
+                handle.machine().stopSaving();
+                closing.add(() -> {
+                    var unused = MachineOpener.release(handle);
+                });
+            }
             if (engine.close(lifecycle.startsEnded(), closing)) {
                 release(directory);
             }

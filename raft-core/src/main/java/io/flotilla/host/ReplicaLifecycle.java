@@ -376,6 +376,7 @@ public final class ReplicaLifecycle implements GroupEvents {
     /** Stops a replica, or cancels its start or join. Completes when its state machine is released. */
     public CompletableFuture<@Nullable Void> stop(long groupId) {
         synchronized (lock) {
+            requireOpen(); // under the lock, so that close either refuses this stop or answers it
             Slot slot = slots.get(groupId);
             ReplicaHandle handle = replicas.remove(groupId);
             if (handle == null && (slot == null || slot.stopped != null)) {
@@ -486,12 +487,10 @@ public final class ReplicaLifecycle implements GroupEvents {
         return List.copyOf(lines.values());
     }
 
-    /** Refuses further starts and cancels those in progress. Returns false if it was called before. */
-    public boolean close() {
+    /** Refuses further starts and cancels those in progress. */
+    public void close() {
         synchronized (lock) {
-            boolean first = !closed;
             closed = true;
-            return first;
         }
     }
 

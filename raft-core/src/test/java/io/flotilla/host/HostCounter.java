@@ -73,6 +73,11 @@ public final class HostCounter {
         synced = new long[] {-5, 1_000_000};
     }
 
+    /** Runs {@code action} whenever a state machine is closed. */
+    public void onClose(Runnable action) {
+        beforeClose = action;
+    }
+
     public void failSnapshots() {
         beforeSave = () -> {
             throw new IllegalStateException("cannot save");

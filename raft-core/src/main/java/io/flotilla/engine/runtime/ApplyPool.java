@@ -40,6 +40,9 @@ public final class ApplyPool {
 
     private int started;
     private volatile boolean stopped;
+    /** Set when the workers have stopped. From then on, the thread that adds to the queue also empties it. */
+    private volatile @Nullable FlotillaException ended;
+
     private @Nullable AgentRunner runner;
     private AgentRunner.@Nullable FailureListener onFailure;
 
@@ -67,7 +70,12 @@ public final class ApplyPool {
             return false;
         }
         VarHandle.fullFence(); // the work is seen by a worker that goes idle, or that one is seen here
-        wakeOne();
+        FlotillaException cause = ended;
+        if (cause != null) {
+            abandonQueued(cause);
+        } else {
+            wakeOne();
+        }
         return true;
     }
 
@@ -82,27 +90,37 @@ public final class ApplyPool {
         for (ApplyWorker worker : all) {
             worker.stop(0);
         }
-        boolean ended = true;
+        boolean inTime = true;
         for (ApplyWorker worker : all) {
             if (!Uninterruptible.await(clock, Math.max(0, (untilNs - clock.nanoTime()) / 1_000_000), worker::stop)) {
-                ended = false;
+                inTime = false;
                 if (worker.current instanceof GroupWork ofGroup) {
                     ofGroup.abandon(cause);
                 }
             }
         }
+        ended = cause;
+        VarHandle.fullFence(); // a concurrent offer is seen here, or it sees that the pool has ended
+        abandonQueued(cause);
+        return inTime;
+    }
+
+    private void abandonQueued(FlotillaException cause) {
         for (Runnable work = queue.poll(); work != null; work = queue.poll()) {
             abandon(work, cause);
         }
-        return ended;
     }
 
     /** Work will not run: its callers are told {@code cause}; what only completes callers is done instead. */
     static void abandon(Runnable work, FlotillaException cause) {
-        if (work instanceof GroupWork ofGroup) {
-            ofGroup.abandon(cause);
-        } else {
-            work.run();
+        try {
+            if (work instanceof GroupWork ofGroup) {
+                ofGroup.abandon(cause);
+            } else {
+                work.run();
+            }
+        } catch (RuntimeException e) { // the callers of the remaining tasks must still be answered
+            LOG.error("a task failed during shutdown", e);
         }
     }
 

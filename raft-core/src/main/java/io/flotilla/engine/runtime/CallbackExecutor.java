@@ -5,19 +5,22 @@ import io.flotilla.replica.Completions;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Request;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs tasks that may call user code, such as completing futures, on the configured executor or the apply threads. They
  * run on the step worker only if that is configured. Owned by the step worker, which buffers tasks while the apply
- * queue is full.
+ * queue is full. After {@link #end}, any thread may call it, and nothing is buffered.
  */
 public final class CallbackExecutor {
     private final Completions completions;
     private final ApplyPool applyPool;
     private final boolean applyWithStep;
     private final ArrayList<Runnable> waiting = new ArrayList<>();
+    /** Why the worker has stopped; null while it runs. */
+    private volatile @Nullable FlotillaException ended;
 
     public CallbackExecutor(Completions completions, ApplyPool applyPool, boolean applyWithStep) {
         this.completions = completions;
@@ -43,7 +46,12 @@ public final class CallbackExecutor {
 
     /** Runs {@code work} on an apply thread. */
     public void runOnPool(Runnable work) {
-        if (!waiting.isEmpty() || !applyPool.offer(work)) {
+        FlotillaException cause = ended;
+        if (cause != null) {
+            if (!applyPool.offer(work)) {
+                ApplyPool.abandon(work, cause);
+            }
+        } else if (!waiting.isEmpty() || !applyPool.offer(work)) {
             waiting.add(work);
         }
     }
@@ -60,10 +68,12 @@ public final class CallbackExecutor {
         return waiting.size();
     }
 
-    /** What waits will not run: its callers are told. */
-    public void abandon(FlotillaException cause) {
-        waiting.forEach(work -> ApplyPool.abandon(work, cause));
+    /** The worker has stopped, so nothing will be retried. Answers the callers of buffered and later tasks. */
+    public void end(FlotillaException cause) {
+        ended = cause;
+        List<Runnable> buffered = List.copyOf(waiting);
         waiting.clear();
+        buffered.forEach(work -> ApplyPool.abandon(work, cause));
     }
 
     /** Returns a future that follows {@code done}, which the owning worker has yet to complete. Any thread. */

@@ -9,7 +9,6 @@ import io.flotilla.host.ReplicaStarter;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
-import io.flotilla.request.CallerFuture;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.WriteBatch;
@@ -147,8 +146,10 @@ public final class HostPlacement implements Placement {
         PlacementConfig known = cached;
         Set<String> hosts =
                 new TreeSet<>(known == null ? List.of(self) : known.hosts().keySet());
-        return Futures.relay(
-                new Survey(host.hostCalls, host.engine::runOnPool, version, timeout).ask(hosts), new CallerFuture<>());
+        return Futures.map(new Survey(host.hostCalls, host.engine::runOnPool, version, timeout).ask(hosts), view -> {
+            host.lifecycle.requireOpen(); // a closing host sees every peer as down
+            return view;
+        });
     }
 
     /** Whether this host should read the configuration now. Resets the conditions. */

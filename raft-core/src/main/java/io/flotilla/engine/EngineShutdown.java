@@ -1,0 +1,137 @@
+package io.flotilla.engine;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.Uninterruptible;
+import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The steps of {@link Engine#close}. Every wait is bounded and ignores interrupts. A step that throws is logged and the
+ * next one runs, so that callers are still answered and the log store is closed. Used by the closing thread.
+ */
+final class EngineShutdown {
+    private static final Logger LOG = LoggerFactory.getLogger(EngineShutdown.class);
+
+    private static final long STOP_TIMEOUT_MS = 5_000;
+    private static final long DRAIN_TIMEOUT_MS = 2_000;
+    private static final int CLOSING_TASKS = 256;
+
+    private final EngineContext context;
+    private final AgentRunner threads;
+    /** The failure of the calls that are still in flight. */
+    private final FlotillaException cause;
+
+    EngineShutdown(EngineContext context, AgentRunner threads, FlotillaException cause) {
+        this.context = context;
+        this.threads = threads;
+        this.cause = cause;
+    }
+
+    void awaitStarts(CompletableFuture<?> starts) {
+        if (!await(starts, STOP_TIMEOUT_MS)) {
+            LOG.error("a state machine is still opening; it will be closed when it returns");
+        }
+    }
+
+    void awaitDrain(CompletableFuture<?> drained) {
+        if (!await(drained, DRAIN_TIMEOUT_MS)) {
+            LOG.info("some leadership transfers did not finish before shutdown");
+        }
+    }
+
+    /** Returns false if an agent may still be running. */
+    boolean stopAgents(List<AgentRunner.Running> agents) {
+        boolean ended = true;
+        for (AgentRunner.Running agent : agents) {
+            ended &= attempt(
+                    "stop a thread", () -> Uninterruptible.await(context.clock(), STOP_TIMEOUT_MS, agent::stop));
+        }
+        return ended;
+    }
+
+    void closeTransport() {
+        run("close the transport", context.transport()::close);
+    }
+
+    /** Closes the state machines on the apply threads, and stops all threads for user code. One that hangs is abandoned. */
+    void stopUserCode(List<Runnable> closeMachines) {
+        boolean ended = attempt("stop snapshots", () -> context.saveThreads().stop(STOP_TIMEOUT_MS, cause));
+        ended &= attempt("stop snapshot transfers", () -> context.transfers().stop(STOP_TIMEOUT_MS, cause));
+        ended &= attempt("stop lookups", () -> context.readPool().stop(STOP_TIMEOUT_MS, cause));
+        if (!await(submit(closeMachines, context.applyPool()), STOP_TIMEOUT_MS)) {
+            LOG.error("not every state machine was closed in time");
+        }
+        ended &= attempt("stop the apply threads", () -> context.applyPool().stop(STOP_TIMEOUT_MS, cause));
+        if (!ended) {
+            LOG.error("abandoning threads that are stuck in user code");
+        }
+    }
+
+    /** A few tasks share the work, because the pool's queue is smaller than the number of replicas can be. */
+    private static CompletableFuture<?> submit(List<Runnable> closeMachines, ApplyPool pool) {
+        List<CompletableFuture<@Nullable Void>> tasks = new ArrayList<>();
+        Queue<Runnable> remaining = new ConcurrentLinkedQueue<>(closeMachines);
+        for (int i = 0; i < Math.min(closeMachines.size(), CLOSING_TASKS); i++) {
+            CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+            tasks.add(done);
+            boolean accepted = pool.offer(() -> {
+                for (Runnable work = remaining.poll(); work != null; work = remaining.poll()) {
+                    work.run();
+                }
+                done.complete(null);
+            });
+            if (!accepted) {
+                LOG.warn("the queue for user code is full; a state machine is left open");
+                done.complete(null);
+            }
+        }
+        return CompletableFuture.allOf(tasks.toArray(CompletableFuture[]::new));
+    }
+
+    /** Fails the calls that are still in flight. The workers' threads must have been stopped. */
+    void failCalls(List<StepWorker> workers) {
+        for (StepWorker worker : workers) {
+            run("fail the calls of " + worker.roleName(), () -> worker.close(cause));
+        }
+    }
+
+    void closeStore(LogDb store) {
+        try {
+            store.close();
+        } catch (LogDbException | RuntimeException e) {
+            LOG.warn("cannot close the log store: {}", e.getMessage());
+        }
+    }
+
+    private boolean await(CompletableFuture<?> future, long timeoutMs) {
+        return Uninterruptible.await(context.clock(), timeoutMs, remainingMs -> threads.await(future, remainingMs));
+    }
+
+    private static void run(String action, Runnable step) {
+        attempt(action, () -> {
+            step.run();
+            return true;
+        });
+    }
+
+    /** Returns the result of the step, or false if it throws. */
+    private static boolean attempt(String action, BooleanSupplier step) {
+        try {
+            return step.getAsBoolean();
+        } catch (RuntimeException e) {
+            LOG.error("cannot {}; the shutdown continues", action, e);
+            return false;
+        }
+    }
+}
