@@ -19,6 +19,7 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.HashThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SaveThreads;
 import io.flotilla.engine.runtime.ThreadRunner;
@@ -159,6 +160,7 @@ public final class Engine {
                 applyPool,
                 readPool,
                 saveThreads,
+                new HashThreads(clock),
                 snapshots,
                 transfers,
                 new Completions(config.completionExecutor()),
@@ -195,6 +197,7 @@ public final class Engine {
             readPool.start(threads, this::onAgentFailure);
         }
         saveThreads.start(threads, this::onAgentFailure);
+        context.hashThreads().start(threads, this::onAgentFailure);
         transfers.start(threads, this::onAgentFailure);
         for (StepWorker worker : workers) {
             AgentRunner.Running run = (loop != null ? loop : threads).start(worker, this::onAgentFailure);
@@ -267,6 +270,11 @@ public final class Engine {
     /** Runs user code that may block for long; false if the queue is full or the host is closing. */
     public boolean runBlocking(Runnable work) {
         return transfers.recover(work);
+    }
+
+    /** Queues the hash of a consistency check; false if the queue is full or the host is closing. */
+    public boolean runHash(Runnable hash) {
+        return context.hashThreads().offer(hash);
     }
 
     /** Runs a computation on an apply thread, or on this one if the pool is full or stopped. */
@@ -389,6 +397,7 @@ public final class Engine {
         List<String> words = applyPool.stuck();
         words.addAll(readPool.stuck());
         words.addAll(saveThreads.pool().stuck());
+        words.addAll(context.hashThreads().stuck());
         words.addAll(transfers.stuck());
         return words;
     }

@@ -9,6 +9,7 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.HashThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SaveThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
@@ -40,6 +41,7 @@ record EngineContext(
         ApplyPool applyPool,
         ApplyPool readPool,
         SaveThreads saveThreads,
+        HashThreads hashThreads,
         SnapshotStorage snapshotStorage,
         SnapshotTransfers transfers,
         Completions completions,

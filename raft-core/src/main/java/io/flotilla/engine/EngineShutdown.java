@@ -68,6 +68,7 @@ final class EngineShutdown {
     void stopUserCode(List<Runnable> closeMachines) {
         boolean ended = attempt("stop snapshots", () -> context.saveThreads().stop(STOP_TIMEOUT_MS, cause));
         ended &= attempt("stop snapshot transfers", () -> context.transfers().stop(STOP_TIMEOUT_MS, cause));
+        ended &= attempt("stop hashes", () -> context.hashThreads().stop(STOP_TIMEOUT_MS, cause));
         ended &= attempt("stop lookups", () -> context.readPool().stop(STOP_TIMEOUT_MS, cause));
         if (!await(submit(closeMachines, context.applyPool()), STOP_TIMEOUT_MS)) {
             LOG.error("not every state machine was closed in time");

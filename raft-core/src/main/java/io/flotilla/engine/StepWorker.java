@@ -495,6 +495,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         context.applyPool().watch(timers.nowNs());
         context.readPool().watch(timers.nowNs());
         context.saveThreads().pool().watch(timers.nowNs());
+        context.hashThreads().watch(timers.nowNs());
         context.transfers().watch(timers.nowNs());
         if (number == 0) {
             context.hostNews().accept(outbound);

@@ -154,6 +154,8 @@ final class ConsistencyChecks {
         private final ReplicaMachine machine;
         private final long deadlineNs;
         private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        /** No thread could take the hash, so it is only asked to release its view. */
+        private volatile boolean refused;
 
         Probe(ReplicaMachine machine, long deadlineNs) {
             this.machine = machine;
@@ -162,35 +164,68 @@ final class ConsistencyChecks {
 
         @Override
         public boolean isExpired() {
-            return requests.nowNs() - deadlineNs >= 0 || machine.isStopping();
+            return refused || requests.nowNs() - deadlineNs >= 0 || machine.isStopping();
         }
 
         @Override
         public void run(long index) {
-            try {
-                Object state = machine.lookup(StateHash.QUERY);
-                if (!(state instanceof StateHash) || !engine.runBlocking(() -> finish(index, state))) {
-                    finish(index, state);
-                }
-            } catch (Throwable e) { // whatever user code throws
-                answer.completeExceptionally(new FlotillaException.LookupFailed(e));
+            Runnable task = machine.prepareHash(() -> prepare(index));
+            if (task == null) {
+                answer.completeExceptionally(cancelled()); // unless the lookup has answered
+            } else if (!engine.runHash(task)) {
+                refused = true;
+                task.run();
             }
         }
 
-        private void finish(long index, @Nullable Object state) {
+        /** Asks the state machine. Returns the background work, or null if the probe is answered. */
+        private @Nullable Runnable prepare(long index) {
             try {
-                Object result = state instanceof StateHash view ? view.compute(this::isExpired) : state;
-                if (!(result instanceof byte[] hash) || hash.length == 0 || hash.length > MAX_HASH_BYTES) {
-                    throw new IllegalStateException(
-                            "it must answer StateHash.QUERY with a StateHash or 1 to " + MAX_HASH_BYTES + " bytes");
+                Object state = machine.lookup(StateHash.QUERY);
+                if (state instanceof StateHash view) {
+                    return () -> compute(index, view);
                 }
-                answer.complete(ByteBuffer.allocate(Long.BYTES + hash.length)
-                        .putLong(index)
-                        .put(hash)
-                        .array());
+                answer.complete(encode(index, state));
             } catch (Throwable e) { // whatever user code throws
                 answer.completeExceptionally(new FlotillaException.LookupFailed(e));
             }
+            return null;
         }
+
+        private void compute(long index, StateHash view) {
+            try {
+                byte[] hash = view.compute(this::isExpired);
+                // A hash that was told to stop may cover only a part of the state, and would look like a divergence.
+                if (isExpired()) {
+                    answer.completeExceptionally(cancelled());
+                } else {
+                    answer.complete(encode(index, hash));
+                }
+            } catch (Throwable e) { // whatever user code throws
+                answer.completeExceptionally(isExpired() ? cancelled() : new FlotillaException.LookupFailed(e));
+            }
+        }
+
+        private FlotillaException cancelled() {
+            if (machine.isStopping()) {
+                return new FlotillaException.Unavailable(
+                        Outcome.NOT_APPLIED, "the replica stopped or installed a snapshot during the check", null);
+            }
+            return refused
+                    ? new FlotillaException.Busy("too many hashes are queued on the host; check again later")
+                    : new FlotillaException.DeadlineExceeded(
+                            Outcome.NOT_APPLIED, "the hash was not done within the timeout of the check");
+        }
+    }
+
+    private static byte[] encode(long index, @Nullable Object result) {
+        if (!(result instanceof byte[] hash) || hash.length == 0 || hash.length > MAX_HASH_BYTES) {
+            throw new IllegalStateException(
+                    "it must answer StateHash.QUERY with a StateHash or 1 to " + MAX_HASH_BYTES + " bytes");
+        }
+        return ByteBuffer.allocate(Long.BYTES + hash.length)
+                .putLong(index)
+                .put(hash)
+                .array();
     }
 }

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,8 @@ public final class ReplicaMachine {
 
     /** Null until the first consistency check. */
     private volatile @Nullable Markers markers;
+    /** Null until the first consistency check. Guarded by {@code this}. */
+    private @Nullable StateHashes hashes;
 
     private boolean sessionsChanged;
     private volatile long appliedIndex;
@@ -133,6 +136,59 @@ public final class ReplicaMachine {
         Markers awaited = Objects.requireNonNullElseGet(markers, Markers::new);
         awaited.add(token, action);
         markers = awaited;
+    }
+
+    /**
+     * Runs {@code prepare}, which may return a hash to be computed in the background, and returns the task that computes
+     * it. The state machine is not closed until both have run: if it closes before the task starts, the closing thread
+     * runs the hash, and the task does nothing. Neither may throw.
+     *
+     * @return null if there is no hash, or {@code prepare} was not run because the state machine is stopping
+     */
+    public @Nullable Runnable prepareHash(Supplier<@Nullable Runnable> prepare) {
+        StateHashes all = enterHashes();
+        if (all == null) {
+            return null;
+        }
+        try {
+            Runnable hash = prepare.get();
+            if (hash == null) {
+                return null;
+            }
+            all.add(hash);
+            return () -> runHash(all, hash);
+        } finally {
+            all.leave();
+            onReturn();
+        }
+    }
+
+    private synchronized @Nullable StateHashes enterHashes() {
+        if (stopping) {
+            return null;
+        }
+        hashes = Objects.requireNonNullElseGet(hashes, StateHashes::new);
+        return hashes.enter() ? hashes : null;
+    }
+
+    private void runHash(StateHashes all, Runnable hash) {
+        if (all.take(hash)) {
+            try {
+                hash.run();
+            } finally {
+                all.leave();
+                onReturn();
+            }
+        }
+    }
+
+    /** Lets no more hashes start, and returns whether none is running. {@link #stopping} must be set. */
+    private synchronized boolean hashesEnded() {
+        return hashes == null || hashes.beginClose();
+    }
+
+    private synchronized List<Runnable> takeQueuedHashes() {
+        return hashes == null ? List.of() : hashes.takeQueued();
     }
 
     private void applyPart(List<EntryBlock> blocks, long low, long high, @Nullable Results results) throws Exception {
@@ -287,7 +343,7 @@ public final class ReplicaMachine {
         }
     }
 
-    /** Its replica takes part no more: a save under way is to end, and none is to begin. Any thread. */
+    /** Its replica takes part no more: a running save or hash is to end, and none is to begin. Any thread. */
     public void stopSaving() {
         stopping = true;
     }
@@ -303,13 +359,14 @@ public final class ReplicaMachine {
      * @return false if it is not closed yet
      */
     public boolean closeWhenIdle(Runnable close) {
+        stopping = true;
         closing.set(close);
         onReturn();
         return closing.get() == null;
     }
 
     private void onReturn() {
-        if (closing.get() != null && !isBusy()) {
+        if (closing.get() != null && hashesEnded() && !isBusy()) {
             Runnable close = closing.getAndSet(null);
             if (close != null) {
                 close.run();
@@ -320,6 +377,8 @@ public final class ReplicaMachine {
     /** Closes the machine. Nothing happens if that was done before. */
     public void close() throws Exception {
         if (closed.compareAndSet(false, true)) {
+            stopping = true;
+            takeQueuedHashes().forEach(Runnable::run);
             ManagedStateMachine open = machine;
             machine = new NoMachine(kind, "it is closed");
             try {

@@ -9,6 +9,7 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.HashThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SaveThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
@@ -53,6 +54,7 @@ final class StillWorker {
                         pool,
                         pool,
                         new SaveThreads(1, clock),
+                        new HashThreads(clock),
                         new SnapshotDisk().open(),
                         new SnapshotTransfers(SnapshotLimits.DEFAULT, new SnapshotDisk().open(), clock),
                         new Completions(Runnable::run),

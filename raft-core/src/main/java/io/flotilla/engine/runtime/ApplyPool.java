@@ -29,6 +29,9 @@ public final class ApplyPool {
     private static final int QUEUE_CAPACITY = 1 << 12;
 
     private final String role;
+    /** Names a stuck task that belongs to no replica. */
+    private final String taskName;
+
     private final long stuckNs;
     private final Clock clock;
     private final ManyToManyConcurrentArrayQueue<Runnable> queue = new ManyToManyConcurrentArrayQueue<>(QUEUE_CAPACITY);
@@ -47,7 +50,12 @@ public final class ApplyPool {
     private AgentRunner.@Nullable FailureListener onFailure;
 
     public ApplyPool(String role, int count, long stuckNs, Clock clock) {
+        this(role, count, stuckNs, clock, "a caller's callback");
+    }
+
+    ApplyPool(String role, int count, long stuckNs, Clock clock, String taskName) {
         this.role = role;
+        this.taskName = taskName;
         this.stuckNs = stuckNs;
         this.clock = clock;
         workers = new ApplyWorker[count];
@@ -274,7 +282,7 @@ public final class ApplyPool {
             }
             String whose = now instanceof GroupWork work
                     ? "the state machine of " + work.handle().key()
-                    : "a caller's callback";
+                    : taskName;
             String words = "STUCK: " + whose + " has not returned for " + (nowNs - seenNs) / 1_000_000 + " ms (thread "
                     + roleName() + ")";
             stuck = words;
