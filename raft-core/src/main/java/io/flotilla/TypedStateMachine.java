@@ -4,6 +4,7 @@ import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachine;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory {@link StateMachine} for the commands and queries of a {@link GroupClient}. The threading and
@@ -29,6 +30,32 @@ public abstract class TypedStateMachine<C, Q, R> implements StateMachine {
     /** Answers a query without changing the state. The result is encoded before the next command is applied. */
     protected abstract R query(Q query) throws Exception;
 
+    /**
+     * Hashes the state for {@link Groups#checkConsistency}. Called between two commands, which wait for it; for a large
+     * state, override {@link #hashStateInBackground} instead.
+     *
+     * <p>There is no default hash, because the snapshots of equal states can differ, for example in the order of a hash map.
+     *
+     * @return 1 to 64 bytes that depend only on the replicated state
+     * @throws Exception to have this replica listed in {@link ConsistencyReport#failures}, as the default implementation
+     *     does; the replica keeps running
+     */
+    protected byte[] hashStateNow() throws Exception {
+        throw new UnsupportedOperationException(getClass().getName()
+                + " does not support consistency checks; override hashStateNow or hashStateInBackground");
+    }
+
+    /**
+     * Captures the state for {@link Groups#checkConsistency}. Called between two commands. The result is computed on
+     * another thread while later commands are applied, so it must hold a copy or an immutable view.
+     *
+     * @return null, the default, to use {@link #hashStateNow}
+     * @throws Exception as for {@link #hashStateNow}
+     */
+    protected @Nullable StateHash hashStateInBackground() throws Exception {
+        return null;
+    }
+
     @Override
     public final Result update(Command command) throws Exception {
         R result = apply(codec.commands().decode(command.copyBytes()), command.index());
@@ -37,6 +64,10 @@ public abstract class TypedStateMachine<C, Q, R> implements StateMachine {
 
     @Override
     public final Object lookup(Object query) throws Exception {
+        if (StateHash.QUERY.equals(query)) {
+            StateHash view = hashStateInBackground();
+            return view != null ? view : hashStateNow();
+        }
         if (!(query instanceof byte[] bytes)) {
             throw new IllegalArgumentException(
                     "the query is a " + query.getClass().getName() + ", not a byte[]; read through a GroupClient");
