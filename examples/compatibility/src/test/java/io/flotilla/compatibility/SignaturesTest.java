@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class SignaturesTest {
     private static final String REWRITE = "signatures.rewrite";
-    private static final String COMMAND = "mvn -B verify -pl examples/compatibility -am -Dtest=SignaturesTest"
-            + " -Dsurefire.failIfNoSpecifiedTests=false -D" + REWRITE;
+    private static final String COMMAND =
+            "mvn -B test -Pquick -pl examples/compatibility -am -Dtest=SignaturesTest -D" + REWRITE;
 
     @ParameterizedTest
     @EnumSource

@@ -1,7 +1,10 @@
 package io.flotilla.compatibility;
 
 import io.flotilla.NodeHost;
+import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.logdb.LmdbLogDb;
+import io.flotilla.micrometer.FlotillaMetrics;
 import io.flotilla.sim.Campaign;
 import io.flotilla.sim.Scenario;
 import io.flotilla.sim.SeededNumbers;
@@ -9,8 +12,13 @@ import io.flotilla.sim.Seeds;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Setup;
 import io.flotilla.sim.World;
+import io.flotilla.sim.check.Coverage;
+import io.flotilla.sim.check.Facts;
 import io.flotilla.sim.work.Workload;
 import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.testkit.StateMachineContract;
+import io.flotilla.testkit.LogDbContract;
+import io.flotilla.testkit.TransportContract;
 import io.flotilla.transport.NettyTransport;
 import java.io.IOException;
 import java.net.URI;
@@ -27,7 +35,7 @@ import java.util.stream.Stream;
 
 /** The parts of Flotilla whose signatures are promised. */
 enum Surface {
-    /** What programs embed: the public types of six packages, and every type that these expose. */
+    /** What programs embed: the public types of the API packages, and every type that these expose. */
     LIBRARY {
         @Override
         Collection<Class<?>> types() throws IOException {
@@ -44,7 +52,33 @@ enum Surface {
         }
     },
 
-    /** What tests use of the simulator, as {@code BankSimulationTest} shows it. The types behind are the simulator's own. */
+    /** The Micrometer binder. */
+    MICROMETER {
+        @Override
+        Collection<Class<?>> types() throws IOException {
+            return publicTypes(FlotillaMetrics.class, "io.flotilla.micrometer");
+        }
+    },
+
+    /** The Java client of the key-value store, and the Thrift types that it exposes or throws. */
+    KV_CLIENT {
+        @Override
+        Collection<Class<?>> types() throws IOException {
+            List<Class<?>> roots = new ArrayList<>(publicTypes(KvClient.class, "io.flotilla.example.kv.client"));
+            roots.add(KeyValueException.class);
+            return Exposure.of(roots, PREFIX);
+        }
+    },
+
+    /** The contract tests that applications extend. */
+    CONTRACTS {
+        @Override
+        Collection<Class<?>> types() {
+            return List.of(StateMachineContract.class, LogDbContract.class, TransportContract.class);
+        }
+    },
+
+    /** What tests use of the simulator, as its manual and {@code BankSimulationTest} show it. The types behind are the simulator's own. */
     SIMULATOR {
         @Override
         Collection<Class<?>> types() throws IOException {
@@ -56,9 +90,20 @@ enum Surface {
                     Setup.class,
                     World.class,
                     SeededNumbers.class,
+                    Coverage.class,
                     io.flotilla.sim.Shape.class,
                     Campaign.Result.class));
             return types;
+        }
+
+        /** Of {@link Facts}, the manual documents only {@code reached}. */
+        @Override
+        SortedSet<String> lines() throws IOException {
+            SortedSet<String> lines = super.lines();
+            Signatures.of(List.of(Facts.class), PREFIX).stream()
+                    .filter(line -> line.contains(" reached("))
+                    .forEach(lines::add);
+            return lines;
         }
     };
 
