@@ -25,8 +25,8 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three nodes of today on the data that those of a release left: 300 keys, each written twice, every seventh deleted; nodes 1 and 2 were stopped in
- * order, node 3 was killed.
+ * Nodes of the current code on the data of a release. The constants describe the data of 6ee8358 and a3cde04: 300 keys,
+ * each written twice, every seventh deleted; nodes 1 and 2 were stopped, and node 3 was killed.
  */
 final class ReleasedNodes implements AutoCloseable {
     static final int KEYS = 300;
@@ -37,21 +37,16 @@ final class ReleasedNodes implements AutoCloseable {
 
     /** Starts the nodes on what {@link #unpack} made, and waits until all can serve. Their addresses are new ones each time. */
     ReleasedNodes(Path directory) throws Exception {
-        List<String> members = new ArrayList<>();
-        for (int port : freePorts()) {
-            members.add("n" + (members.size() + 1) + "=127.0.0.1:" + port);
-        }
+        this(onFreePorts(directory));
+    }
+
+    /** Starts one node for each list of flags, and waits until all can serve. */
+    ReleasedNodes(List<List<String>> flags) throws Exception {
         try {
-            for (int i = 1; i <= NODES; i++) {
-                nodes.add(KvNode.start(KvConfigReader.read(List.of(
-                        "--host.id=n" + i,
-                        "--members=" + String.join(",", members),
-                        "--data.dir=" + directory.resolve("n" + i),
-                        "--http.port=0",
-                        "--groups=4",
-                        "--deployment=golden"))));
+            for (List<String> ofNode : flags) {
+                nodes.add(KvNode.start(KvConfigReader.read(ofNode)));
             }
-            for (int i = 0; i < NODES; i++) {
+            for (int i = 0; i < nodes.size(); i++) {
                 int node = i;
                 Awaitility.await()
                         .atMost(Duration.ofSeconds(60))
@@ -61,6 +56,24 @@ final class ReleasedNodes implements AutoCloseable {
             close();
             throw e;
         }
+    }
+
+    private static List<List<String>> onFreePorts(Path directory) throws IOException {
+        List<String> members = new ArrayList<>();
+        for (int port : freePorts()) {
+            members.add("n" + (members.size() + 1) + "=127.0.0.1:" + port);
+        }
+        List<List<String>> flags = new ArrayList<>();
+        for (int i = 1; i <= NODES; i++) {
+            flags.add(List.of(
+                    "--host.id=n" + i,
+                    "--members=" + String.join(",", members),
+                    "--data.dir=" + directory.resolve("n" + i),
+                    "--http.port=0",
+                    "--groups=4",
+                    "--deployment=golden"));
+        }
+        return flags;
     }
 
     /** Copies the released data: a directory {@code n1}, {@code n2}, {@code n3} for each node. */
@@ -104,7 +117,7 @@ final class ReleasedNodes implements AutoCloseable {
         nodes.parallelStream().forEach(KvNode::close);
     }
 
-    private static List<Integer> freePorts() throws IOException {
+    static List<Integer> freePorts() throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         try {
             for (int i = 0; i < NODES; i++) {
