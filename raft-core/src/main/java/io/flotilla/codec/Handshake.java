@@ -47,7 +47,7 @@ public record Handshake(
     /** Feature: checks the expected membership index of a {@link HostRequest.Reconfigure}. */
     public static final long EXPECTED_MEMBERSHIP = 16;
 
-    /** Feature: serves a {@link GroupCall}. Bits 256 and up are those of {@link io.flotilla.model.GroupFeatures}. */
+    /** Feature: serves a {@link GroupCall}. Bits 256 to 2048 are those of {@link io.flotilla.model.GroupFeatures}. */
     public static final long CALLS = 32;
 
     /** Feature: lets idle groups hibernate. Not set by a host that has hibernation turned off. */
@@ -55,6 +55,8 @@ public record Handshake(
 
     /** Feature: serves {@link io.flotilla.HostCalls}. */
     public static final long HOST_CALLS = 128;
+    /** Feature: reads the flag by which an acknowledgement says that its sender is restoring a snapshot. */
+    public static final long RESTORING_ACKS = 4096;
 
     /** The one protocol version there is. */
     public static final int PROTOCOL_VERSION = 1;

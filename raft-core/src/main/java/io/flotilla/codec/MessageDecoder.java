@@ -96,7 +96,11 @@ public final class MessageDecoder {
             case REQUEST_VOTE ->
                 new RequestVote(group, uid, from, to, term, index(b, first), index(b, second), truth(b, third));
             case VOTE_RESPONSE -> new VoteResponse(group, uid, from, to, term, truth(b, first));
-            case REPLICATE_ACK -> new ReplicateAck(group, uid, from, to, term, index(b, first));
+            case REPLICATE_ACK -> {
+                long field = b.getLong(first, LE);
+                yield new ReplicateAck(
+                        group, uid, from, to, term, index(field & ~MessageLayout.RESTORING_BIT), field < 0);
+            }
             case REPLICATE_REJECT ->
                 new ReplicateReject(group, uid, from, to, term, index(b, first), index(b, second), index(b, third));
             case HEARTBEAT -> new Heartbeat(group, uid, from, to, term, index(b, first), b.getLong(second, LE));
@@ -209,7 +213,10 @@ public final class MessageDecoder {
     }
 
     private static long index(DirectBuffer b, int at) throws BadFrameException {
-        long value = b.getLong(at, LE);
+        return index(b.getLong(at, LE));
+    }
+
+    private static long index(long value) throws BadFrameException {
         if (value < 0 || value > MAX_INDEX) {
             throw new BadFrameException(
                     "a term or index must be within 0..2^62, found " + Long.toUnsignedString(value));

@@ -30,7 +30,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  *  16  i64  from              3 RequestVote        40 i64 lastIndex      48 i64 lastTerm   56 u8 transfer
  *  24  i64  to                4 VoteResponse       40 u8  granted
  *  32  i64  term              5 Replicate          40 i64 previousIndex  48 i64 previousTerm  56 i64 commit  64 blocks
- *                             6 ReplicateAck       40 i64 matchIndex
+ *                             6 ReplicateAck       40 i64 matchIndex, with bit 63 set while restoring
  *                             7 ReplicateReject    40 i64 rejectedIndex  48 i64 hintIndex  56 i64 hintTerm
  *                             8 Heartbeat          40 i64 commit         48 i64 readSequence
  *                             9 HeartbeatResponse  40 i64 readSequence
@@ -56,6 +56,8 @@ final class MessageLayout {
     static final int SECOND = 48;
     static final int THIRD = 56;
     static final int FOURTH = 64;
+    /** In the match index of a ReplicateAck. Sent only to hosts with {@link Handshake#RESTORING_ACKS}. */
+    static final long RESTORING_BIT = Long.MIN_VALUE;
 
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
 
@@ -87,7 +89,10 @@ final class MessageLayout {
                 longs(target, at, m.previousIndex(), m.previousTerm());
                 target.putLong(offset + THIRD, m.commit(), LE);
             }
-            case REPLICATE_ACK -> target.putLong(at, ((ReplicateAck) message).matchIndex(), LE);
+            case REPLICATE_ACK -> {
+                ReplicateAck m = (ReplicateAck) message;
+                target.putLong(at, m.restoring() ? m.matchIndex() | RESTORING_BIT : m.matchIndex(), LE);
+            }
             case REPLICATE_REJECT -> {
                 ReplicateReject m = (ReplicateReject) message;
                 longs(target, at, m.rejectedIndex(), m.hintIndex());

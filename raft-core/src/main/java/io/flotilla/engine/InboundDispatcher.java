@@ -66,6 +66,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.EXPECTED_MEMBERSHIP
                         | Handshake.CALLS
                         | Handshake.HOST_CALLS
+                        | Handshake.RESTORING_ACKS
                         | (engine.hibernates() ? Handshake.HIBERNATION : 0)
                         | GroupFeatures.known()
                         | (engine.joins() ? Handshake.JOINS : 0),

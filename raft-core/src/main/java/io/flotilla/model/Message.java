@@ -101,9 +101,23 @@ public sealed interface Message {
         }
     }
 
-    /** Accepts a {@link Replicate}: everything up to {@code matchIndex} equals the leader's log and is durable. */
-    record ReplicateAck(long groupId, long groupUid, long from, long to, long term, long matchIndex)
+    /**
+     * Accepts a {@link Replicate}: everything up to {@code matchIndex} equals the leader's log and is durable.
+     *
+     * @param restoring the sender's state machine has yet to restore a snapshot, so the sender cannot lead or serve
+     */
+    record ReplicateAck(long groupId, long groupUid, long from, long to, long term, long matchIndex, boolean restoring)
             implements AfterPersist {
+        /** Creates the acknowledgement of a replica with a usable state machine. */
+        public ReplicateAck(long groupId, long groupUid, long from, long to, long term, long matchIndex) {
+            this(groupId, groupUid, from, to, term, matchIndex, false);
+        }
+
+        /** Returns a copy with {@code restoring} set. */
+        public ReplicateAck whileRestoring() {
+            return new ReplicateAck(groupId, groupUid, from, to, term, matchIndex, true);
+        }
+
         @Override
         public MessageKind kind() {
             return MessageKind.REPLICATE_ACK;

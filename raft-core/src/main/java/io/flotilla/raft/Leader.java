@@ -194,6 +194,7 @@ final class Leader extends Role {
             raft().ignore(message, "acknowledges entries that were never sent");
             return;
         }
+        progress.noteRestoring(message.matchIndex(), message.restoring());
         if (progress.acknowledged(message.matchIndex(), log.firstIndex())) {
             counting = true;
             if (progress.match() >= log.commit()) {

@@ -17,12 +17,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * Takes a change of the membership from one entry to the next while this replica leads. What is to be done is in the membership itself, so that a new
  * leader finds it there. A step is taken only when the entry before it is committed, and an entry of this term (Ongaro 2015).
+ *
+ * <p>The last entry makes the old replicas delete their data, so a usable copy must exist among the new voters. A replica
+ * that is restoring a snapshot acknowledges entries, but cannot lead, and its restore may fail. It therefore does not
+ * count as caught up for the joint entry. A voter can need a snapshot after that too, so the last entry is appended
+ * either by a leader that stays, whose own state machine is usable, or while no new voter needs or restores one.
  */
 final class MembershipChange {
+    /** A handover blocks proposals for up to an election timeout, so it is repeated only after this many. */
+    private static final int HANDOVER_PERIOD_TIMEOUTS = 5;
+
     private final Raft raft;
     private final Replication replication;
     /** A leader that leaves has tried to hand over; if nobody took it, it ends the change itself. */
     private boolean handedOver;
+
+    private long handedOverNs;
 
     MembershipChange(Raft raft, Replication replication) {
         this.raft = raft;
@@ -80,16 +90,29 @@ final class MembershipChange {
         if (!now.isJoint()) {
             return isReady(now) ? Reconfiguration.join(now) : null;
         }
-        boolean leaves = !now.voters().containsKey(raft.selfId());
-        if (leaves && !handedOver) {
-            handedOver = true;
-            long successor = replication.successor(raft.nowNs() - raft.config().electionTimeoutNs());
-            if (successor != 0) {
-                raft.beginTransfer(successor);
-                return null;
-            }
+        if (now.voters().containsKey(raft.selfId())) {
+            return Reconfiguration.finish(now);
         }
-        return Reconfiguration.finish(now);
+        boolean mustHandOver = now.voters().keySet().stream().anyMatch(this::awaitsSnapshot);
+        long periodNs = HANDOVER_PERIOD_TIMEOUTS * raft.config().electionTimeoutNs();
+        boolean due = !handedOver || (mustHandOver && raft.nowNs() - handedOverNs >= periodNs);
+        return (due && handOver()) || mustHandOver ? null : Reconfiguration.finish(now);
+    }
+
+    private boolean awaitsSnapshot(long id) {
+        Progress progress = replication.progress(id);
+        return progress != null && (progress.isRestoring() || progress.state() == Progress.State.SNAPSHOT);
+    }
+
+    /** Starts a leadership transfer to a new voter. Returns false if none can take over now. */
+    private boolean handOver() {
+        handedOver = true;
+        handedOverNs = raft.nowNs();
+        long successor = replication.successor(raft.nowNs() - raft.config().electionTimeoutNs());
+        if (successor != 0) {
+            raft.beginTransfer(successor);
+        }
+        return successor != 0;
     }
 
     /** True for a leader whose group has left it behind for good. */

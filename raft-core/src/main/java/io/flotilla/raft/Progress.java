@@ -28,6 +28,8 @@ final class Progress {
     private State state = State.PROBE;
     /** Highest index known to be durable there and equal to this log. */
     private long match;
+    /** Whether the member has acknowledged {@link #match} only while its state machine was restoring a snapshot. */
+    private boolean restoring;
     /** Next index to send; in PROBE the one whose predecessor is being tried. */
     private long next;
     /** In PROBE and SNAPSHOT: a message is out and its answer is awaited. */
@@ -168,6 +170,24 @@ final class Progress {
             }
         }
         return rose;
+    }
+
+    /**
+     * Notes what an acknowledgement says about the state machine. Call before {@link #acknowledged}. Installing a
+     * snapshot always raises the index, and at one index the state machine can only finish restoring. So the result does
+     * not depend on the order in which acknowledgements arrive.
+     */
+    void noteRestoring(long index, boolean flag) {
+        if (index > match) {
+            restoring = flag;
+        } else if (index == match) {
+            restoring &= flag;
+        }
+    }
+
+    /** Whether the member cannot lead or serve, because it is restoring a snapshot. */
+    boolean isRestoring() {
+        return restoring;
     }
 
     /** True if a refusal of {@code rejectedIndex} answers what is being tried now. */

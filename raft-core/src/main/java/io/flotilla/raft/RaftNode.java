@@ -236,6 +236,7 @@ public final class RaftNode {
                 Progress progress = leader.replication().progress(id);
                 if (progress != null
                         && progress.state() == Progress.State.REPLICATE
+                        && !progress.isRestoring()
                         && progress.heardAtNs() - heardSinceNs >= 0) {
                     voters.add(id);
                 }

@@ -123,10 +123,11 @@ final class Replication {
         }
     }
 
-    /** True if a member had the log's end within the last election timeout. */
+    /** True if a member had the log's end within the last election timeout, and its state machine is restored. */
     boolean isCurrent(long id) {
         Progress progress = progress(id);
         return progress != null
+                && !progress.isRestoring()
                 && progress.isCurrentSince(raft.nowNs() - raft.config().electionTimeoutNs());
     }
 
@@ -185,6 +186,7 @@ final class Replication {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
             boolean able = progress != null
+                    && !progress.isRestoring()
                     && replicas.decides(i)
                     && raft.membership().voters().containsKey(progress.id())
                     && progress.heardAtNs() - heardSinceNs >= 0;
@@ -260,6 +262,9 @@ final class Replication {
                 progress.beginRound();
                 if (progress.match() == 0) {
                     invite(progress.id());
+                } else if (progress.isRestoring() && progress.match() >= log.firstIndex() - 1) {
+                    // An idle group would otherwise never get the acknowledgement that ends the restore.
+                    raft.outbox().send(message(progress, progress.match() + 1, List.of()));
                 }
                 heartbeat(progress, readSequence);
             }

@@ -54,6 +54,9 @@ final class Status {
         if (silentNs >= raft.config().electionTimeoutNs()) {
             add(words, "replica " + progress.id() + " has not responded for " + silentNs / NANOS_PER_MS + " ms");
         }
+        if (progress.isRestoring()) {
+            add(words, "replica " + progress.id() + " has not yet reported that its snapshot is restored");
+        }
         if (progress.state() == Progress.State.SNAPSHOT) {
             add(
                     words,

@@ -41,6 +41,7 @@ public final class Suspension {
                     return null; // a new learner exists only once it has received an invitation
                 }
             } else if (progress.state() == Progress.State.REPLICATE
+                    && !progress.isRestoring()
                     && progress.match() == raft.log().lastIndex()) {
                 present[i] = true;
                 partners.add(progress.id());

@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.EntryBlock;
@@ -326,7 +327,7 @@ public final class Replica extends Scheduled {
                                 0, key.groupId(), groupUid, 0, invite.from(), invite.to(), invite.store()));
             } else if (!host.isEmpty()
                     && !(message instanceof Message.Invite && !raft.membership().contains(message.to()))) {
-                services.send(host, message);
+                services.send(host, recovering ? flagged(message, host) : message);
             }
         }
         if (update.write != null) {
@@ -357,6 +358,13 @@ public final class Replica extends Scheduled {
         } else if (raft.isDestroyed()) {
             destroy();
         }
+    }
+
+    /** Tells the leader that the state machine is not restored yet, unless its host could not read that. */
+    private Message flagged(Message message, String host) {
+        return message instanceof Message.ReplicateAck ack && !services.lacksFeature(host, Handshake.RESTORING_ACKS)
+                ? ack.whileRestoring()
+                : message;
     }
 
     /** The group was destroyed: fails all callers and deletes this replica, even a quarantined one. */

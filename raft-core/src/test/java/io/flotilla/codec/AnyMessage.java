@@ -51,7 +51,7 @@ final class AnyMessage {
             case REQUEST_VOTE -> new RequestVote(group, uid, from, to, term, index(), index(), yes);
             case VOTE_RESPONSE -> new VoteResponse(group, uid, from, to, term, yes);
             case REPLICATE -> replicate(group, uid, from, to);
-            case REPLICATE_ACK -> new ReplicateAck(group, uid, from, to, term, index());
+            case REPLICATE_ACK -> new ReplicateAck(group, uid, from, to, term, index(), random.nextBoolean());
             case REPLICATE_REJECT -> new ReplicateReject(group, uid, from, to, term, index(), index(), index());
             case HEARTBEAT -> new Heartbeat(group, uid, from, to, term, index(), random.nextLong());
             case HEARTBEAT_RESPONSE -> new HeartbeatResponse(group, uid, from, to, term, random.nextLong());

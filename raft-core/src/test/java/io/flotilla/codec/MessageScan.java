@@ -67,7 +67,8 @@ public final class MessageScan {
 
     /** First field of its own, such as matchIndex, lastIndex, previousIndex, a heartbeat's commit. */
     public long first() {
-        return buffer.getLong(at + MessageLayout.FIRST, LE);
+        long field = buffer.getLong(at + MessageLayout.FIRST, LE);
+        return kind() == MessageKind.REPLICATE_ACK ? field & ~MessageLayout.RESTORING_BIT : field;
     }
 
     /** Second field of its own. */

@@ -84,6 +84,15 @@ public final class HostCounter {
         };
     }
 
+    /** From now on every restore of a snapshot fails, or works again. */
+    public void failRestores(boolean fail) {
+        beforeRecovery = !fail
+                ? NOTHING
+                : () -> {
+                    throw new IllegalStateException("cannot restore");
+                };
+    }
+
     /** From now on every update is durable at once, so that the state is ahead of its last sync after a crash. */
     public void writeThrough() {
         writeThrough = true;
