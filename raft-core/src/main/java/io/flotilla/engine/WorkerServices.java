@@ -256,6 +256,7 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void onLeadership(Replica replica) {
         groups.leaders().onLeadership(replica);
+        groups.policy().onLeadership(replica);
     }
 
     @Override

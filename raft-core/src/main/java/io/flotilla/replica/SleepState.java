@@ -23,6 +23,8 @@ public final class SleepState {
     public boolean queued;
     /** The membership in which it last offered or agreed to sleep, so that others may rely on it; null if none do. */
     public @Nullable Membership sleptIn;
+    /** The host of the leader whose offer it accepted; empty if it made the offer. Valid while {@link #sleptIn} is set. */
+    public String sleptUnder = "";
     /** Whether it woke as a follower and has not heard from its leader since. */
     public boolean awaitsLeader;
     /** Whether it has had a request since it started or woke. */

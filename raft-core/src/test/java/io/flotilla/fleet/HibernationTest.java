@@ -147,6 +147,35 @@ class HibernationTest {
     }
 
     @Test
+    void followerThatSleepsThroughALeadershipTransferWakesAndCatchesUp() {
+        fleet.mute(2, 3);
+        fleet.stage.runFor(3_000);
+        fleet.stage.setLoss("h1", "h3", 100); // shorter than the timeout of the pulses
+        fleet.await(fleet.host(1).transferLeadership(1, 2, TIMEOUT));
+        fleet.stage.setLoss("h1", "h3", 0);
+        fleet.write(2);
+        fleet.stage.runFor(20_000);
+        assertThat(fleet.host(3).health().ready()).isFalse();
+
+        fleet.stage.heal();
+        fleet.until(() -> Long.valueOf(2).equals(fleet.host(3).staleRead(1, "count")));
+        awaitAsleep(1, 2, 3);
+    }
+
+    @Test
+    void leaderThatCannotSendCatchesUpWithItsSuccessor() {
+        fleet.mute(1, 2);
+        fleet.stage.runFor(10_000);
+        fleet.stage.setLoss("h1", "h3", 100);
+        fleet.until(this::hasNewLeader);
+        fleet.write(2);
+        fleet.stage.runFor(20_000);
+
+        fleet.stage.heal();
+        fleet.until(() -> Long.valueOf(2).equals(fleet.host(1).staleRead(1, "count")));
+    }
+
+    @Test
     void memberThatMissesItsRemovalDoesNotSleepOn() {
         fleet.mute(1, 3);
         fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));

@@ -30,6 +30,12 @@ import org.jspecify.annotations.Nullable;
  * <p>An idle leader adds an offer to its heartbeats. Each idle member sleeps and accepts; the leader sleeps last. Any
  * request or message wakes a replica. A group cannot stay half asleep: an awake leader repeats its heartbeats, any other
  * awake replica repeats its pre-votes, and {@link HostPulses} reports replicas and hosts that are gone.
+ *
+ * <p>Convergence. A sleeping replica relies on the replicas with which it exchanged the offer, and has no other contact
+ * with its group. So a replica that has offered or accepted sends them a notice when that agreement ends: when it stops,
+ * learns of a new membership, changes its term or leader, or sleeps again without them. If the notice is lost, the next
+ * pulse shows that, and if the pulses are lost too, they time out. Either way the sleeper wakes, and stays awake until it
+ * agrees with a leader again.
  */
 public final class Hibernation implements SleepPolicy {
     /** Election timeouts without a request after which a group sleeps. */
@@ -93,6 +99,7 @@ public final class Hibernation implements SleepPolicy {
             offer = new Offer(nextOfferId++, leader.raft().lastIndex(), partners, new ArrayList<>(hosts));
         }
         state.sleptIn = leader.raft().membership();
+        state.sleptUnder = "";
         offers.put(leader.key().groupId(), offer);
         for (String host : hosts) {
             send(leader, host, Sleep.Step.OFFER, offer.id);
@@ -145,6 +152,7 @@ public final class Hibernation implements SleepPolicy {
                 && isIdle(replica)
                 && raft.suspension().isSettled()) {
             replica.sleep().sleptIn = raft.membership();
+            replica.sleep().sleptUnder = host;
             groups.suspend(replica, Phase.ASLEEP);
             send(replica, host, Sleep.Step.ACCEPT, message.requestId());
         }
@@ -266,6 +274,25 @@ public final class Hibernation implements SleepPolicy {
     @Override
     public void onMembership(Replica replica) {
         onGone(replica); // a member that was removed in its sleep gets no more heartbeats
+    }
+
+    @Override
+    public void onLeadership(Replica replica) {
+        endAgreement(replica);
+    }
+
+    /** The next leader may be unable to reach a replica that still sleeps under the former one. */
+    private void endAgreement(Replica replica) {
+        SleepState state = replica.sleep();
+        if (state.sleptIn == null) {
+            return;
+        }
+        if (state.sleptUnder.isEmpty()) {
+            onGone(replica);
+        } else {
+            pulses.sendNotice(state.sleptUnder, replica.key().groupId());
+            state.sleptIn = null;
+        }
     }
 
     private void notifyMembers(Replica replica, List<Long> except) {

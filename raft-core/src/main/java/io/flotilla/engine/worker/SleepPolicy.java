@@ -24,6 +24,9 @@ public interface SleepPolicy {
     /** A replica has stopped, failed or been removed. */
     default void onGone(Replica replica) {}
 
+    /** A replica has changed its term or role, or the leader that it knows. */
+    default void onLeadership(Replica replica) {}
+
     /** A replica has learned of a newer committed membership. */
     default void onMembership(Replica replica) {}
 }
