@@ -24,7 +24,7 @@ import io.flotilla.FlotillaException;
  *     proposals fail with {@link FlotillaException.Busy}
  * @param hibernation whether idle groups stop their heartbeats; a group does so only if all its hosts allow it
  * @param maxElections the limit on concurrent elections per step worker, at least 1; other groups wait for their turn,
- *     unless they have a request
+ *     unless they have a request. Retries, and groups with an unreachable quorum, each have a limit of the same size
  */
 public record EngineConfig(
         int stepWorkers,

@@ -52,6 +52,16 @@ public final class Suspension {
         return Quorum.active(present, replicas.incoming(), replicas.outgoing()) ? partners : null;
     }
 
+    /** Whether the members that are not down form a quorum. */
+    public boolean hasQuorumWithout(LongPredicate isDown) {
+        Replicas replicas = raft.replicas();
+        boolean[] present = new boolean[replicas.size()];
+        for (int i = 0; i < present.length; i++) {
+            present[i] = !isDown.test(replicas.idAt(i));
+        }
+        return Quorum.active(present, replicas.incoming(), replicas.outgoing());
+    }
+
     /** Whether the whole log is known to be committed under the current leader, and no message or transfer is pending. */
     public boolean isSettled() {
         RaftLog log = raft.log();

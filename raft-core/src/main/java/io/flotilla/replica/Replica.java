@@ -565,6 +565,11 @@ public final class Replica extends Scheduled {
         return first;
     }
 
+    /** Whether the replica has neither failed nor been retired. */
+    public boolean isActive() {
+        return failure == null && !retired;
+    }
+
     /** The replica never acts again, so it gives its state machine no more work. */
     public void retire() {
         retired = true;

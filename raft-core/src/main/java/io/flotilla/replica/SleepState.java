@@ -21,6 +21,8 @@ public final class SleepState {
     public int position;
     /** Whether it is in a queue of the election pacer. */
     public boolean queued;
+    /** Whether the pacer has admitted an election for it since it last knew a leader. */
+    public boolean triedElection;
     /** The membership in which it last offered or agreed to sleep, so that others may rely on it; null if none do. */
     public @Nullable Membership sleptIn;
     /** The host of the leader whose offer it accepted; empty if it made the offer. Valid while {@link #sleptIn} is set. */

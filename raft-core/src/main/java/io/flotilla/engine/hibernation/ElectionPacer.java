@@ -1,16 +1,25 @@
 package io.flotilla.engine.hibernation;
 
+import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SleepState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many replicas of a step worker hold an election or check their peers at the same time. The next one is
  * admitted when another has finished, so the rate follows the speed of the hosts. Owned by the worker.
+ *
+ * <p>A group without a quorum never finishes, and holds its slot for a whole election timeout. So there are two more
+ * queues, each with as many slots of its own: one for groups whose quorum is on lost hosts, and one for other elections
+ * that have failed before. Liveness: a replica takes a regular slot once per lost leader or returning host, so the
+ * regular queues drain. The other two are first in, first out, and each slot is freed within an election timeout.
  */
 final class ElectionPacer {
     /** The longest that {@link #later} waits for peers that are making progress, in election timeouts. */
@@ -24,39 +33,64 @@ final class ElectionPacer {
         }
     }
 
+    /** A queue of elections that are likely to fail, and its slots. */
+    private static final class RetryQueue {
+        final Set<Replica> waiting = new LinkedHashSet<>();
+        final List<Admitted> slots = new ArrayList<>();
+    }
+
     private final int maxAdmitted;
+    private final Predicate<Replica> canReachQuorum;
     private final List<Admitted> admitted = new ArrayList<>();
     private final ArrayDeque<Replica> first = new ArrayDeque<>();
     private final ArrayDeque<Replica> later = new ArrayDeque<>();
+    private final RetryQueue failed = new RetryQueue();
+    private final RetryQueue unreachable = new RetryQueue();
     /** When a peer last won an election for which it goes first; null if none has. */
     private @Nullable Long peerProgressNs;
     /** When {@link #later} was last empty. */
     private long laterSinceNs;
 
-    ElectionPacer(int maxAdmitted) {
+    ElectionPacer(int maxAdmitted, Predicate<Replica> canReachQuorum) {
         this.maxAdmitted = maxAdmitted;
+        this.canReachQuorum = canReachQuorum;
     }
 
     boolean hasBacklog() {
-        return !first.isEmpty() || !later.isEmpty();
+        return !first.isEmpty() || !later.isEmpty() || !failed.waiting.isEmpty() || !unreachable.waiting.isEmpty();
     }
 
-    /** Admits an election now, if there is room and nobody is queued. */
+    /** Admits an election now, if a slot is free and nobody is queued for it. */
     boolean tryAdmit(Replica replica, long nowNs) {
-        if (hasBacklog() || admitted.size() >= maxAdmitted) {
+        RetryQueue retry = retryQueueOf(replica);
+        List<Admitted> slots = retry == null ? admitted : retry.slots;
+        boolean othersWait = retry == null ? !first.isEmpty() || !later.isEmpty() : !retry.waiting.isEmpty();
+        if (othersWait || slots.size() >= maxAdmitted) {
             return false;
         }
-        return admitted.add(new Admitted(replica, true, nowNs + replica.electionTimeoutNs()));
+        occupy(slots, replica, true, nowNs);
+        return true;
     }
 
+    /** Queues a suspended replica. It keeps its place if it is in a regular queue, or in the right retry queue. */
     void enqueue(Replica replica, boolean urgent, long nowNs) {
+        RetryQueue retry = retryQueueOf(replica);
         if (later.isEmpty()) {
             laterSinceNs = nowNs;
         }
-        if (!replica.sleep().queued) {
+        boolean moved = (retry != failed && failed.waiting.remove(replica))
+                || (retry != unreachable && unreachable.waiting.remove(replica));
+        if (moved || !replica.sleep().queued) {
             replica.sleep().queued = true;
-            (urgent ? first : later).add(replica);
+            (retry != null ? retry.waiting : urgent ? first : later).add(replica);
         }
+    }
+
+    /** A copy of the retry queues. */
+    List<Replica> retries() {
+        List<Replica> all = new ArrayList<>(failed.waiting);
+        all.addAll(unreachable.waiting);
+        return all;
     }
 
     /** A peer has won an election for which it goes first, so it is probably still working through its own queue. */
@@ -64,20 +98,62 @@ final class ElectionPacer {
         peerProgressNs = nowNs;
     }
 
-    /** Passes queued replicas to {@code wake} while there is room. Those that have woken in the meantime are dropped. */
+    /** Passes queued replicas to {@code wake} while there is room. Those that no longer need a turn are dropped. */
     void admit(long nowNs, Consumer<Replica> wake) {
         admitted.removeIf(each -> each.isOver(nowNs));
         while (admitted.size() < maxAdmitted
                 && (!first.isEmpty() || (!later.isEmpty() && isDue(later.element(), nowNs)))) {
-            Replica replica = first.isEmpty() ? later.remove() : first.remove();
-            SleepState state = replica.sleep();
-            state.queued = false;
-            if (state.phase == SleepState.Phase.PARKED || state.phase == SleepState.Phase.UNSURE) {
-                wake.accept(replica);
-                admitted.add(
-                        new Admitted(replica, replica.raft().leaderId() == 0, nowNs + replica.electionTimeoutNs()));
+            boolean goesFirst = !first.isEmpty();
+            Replica replica = goesFirst ? first.remove() : later.remove();
+            RetryQueue retry = retryQueueOf(replica); // a host may have been lost while it waited
+            if (retry != null) {
+                retry.waiting.add(replica);
+            } else {
+                start(admitted, replica, goesFirst, nowNs, wake);
             }
         }
+        admit(failed, nowNs, wake);
+        admit(unreachable, nowNs, wake);
+    }
+
+    private void admit(RetryQueue retry, long nowNs, Consumer<Replica> wake) {
+        retry.slots.removeIf(each -> each.isOver(nowNs));
+        while (retry.slots.size() < maxAdmitted && !retry.waiting.isEmpty()) {
+            Replica replica = retry.waiting.iterator().next();
+            retry.waiting.remove(replica);
+            start(retry.slots, replica, false, nowNs, wake);
+        }
+    }
+
+    private void start(List<Admitted> slots, Replica replica, boolean goesFirst, long nowNs, Consumer<Replica> wake) {
+        SleepState state = replica.sleep();
+        state.queued = false;
+        if (state.phase == SleepState.Phase.PARKED
+                || state.phase == SleepState.Phase.UNSURE
+                || (goesFirst && isAwakeWithoutElection(replica))) {
+            wake.accept(replica);
+            occupy(slots, replica, replica.raft().leaderId() == 0, nowNs);
+        }
+    }
+
+    /** The pre-vote of a peer that cannot win must not cost the first candidate its turn. */
+    private static boolean isAwakeWithoutElection(Replica replica) {
+        return replica.isActive()
+                && replica.raft().role() == RoleKind.FOLLOWER
+                && replica.raft().leaderId() == 0;
+    }
+
+    private static void occupy(List<Admitted> slots, Replica replica, boolean election, long nowNs) {
+        replica.sleep().triedElection |= election;
+        slots.add(new Admitted(replica, election, nowNs + replica.electionTimeoutNs()));
+    }
+
+    /** Returns null for a replica that belongs in the regular queues. */
+    private @Nullable RetryQueue retryQueueOf(Replica replica) {
+        if (!canReachQuorum.test(replica)) {
+            return unreachable;
+        }
+        return replica.sleep().triedElection ? failed : null;
     }
 
     /** Competing with the peers that go first would repeat their work, and move most leaders to the fastest host. */

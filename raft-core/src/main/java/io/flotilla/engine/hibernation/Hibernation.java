@@ -66,7 +66,7 @@ public final class Hibernation implements SleepPolicy {
             Outbound outbound,
             PeerIncarnations peers) {
         this.enabled = config.hibernation();
-        this.pacer = new ElectionPacer(config.maxElections());
+        this.pacer = new ElectionPacer(config.maxElections(), this::canReachQuorum);
         this.groups = groups;
         this.timers = timers;
         this.outbound = outbound;
@@ -246,7 +246,9 @@ public final class Hibernation implements SleepPolicy {
     }
 
     private void wakeAndElect(Replica replica) {
-        wake(replica);
+        if (!replica.sleep().isAwake()) {
+            wake(replica);
+        }
         if (replica.raft().leaderId() == 0) {
             groups.input(replica, new LocalInput.ElectionDue());
         }
@@ -279,6 +281,7 @@ public final class Hibernation implements SleepPolicy {
     @Override
     public void onLeadership(Replica replica) {
         endAgreement(replica);
+        replica.sleep().triedElection &= replica.raft().leaderId() == 0;
     }
 
     /** The next leader may be unable to reach a replica that still sleeps under the former one. */
@@ -310,8 +313,12 @@ public final class Hibernation implements SleepPolicy {
     // ---- liveness of hosts ------------------------------------------------------------------------------------------
 
     public void onPulse(HostMessage.Pulse pulse, String host) {
+        boolean returned = pulses.isLost(host);
         if (!pulses.onPulse(host, pulse, timers.protocolNowNs())) {
             doubt(host);
+        }
+        if (returned) {
+            retrySooner(host);
         }
         Replica replica = pulse.notice() ? groups.find(pulse.groupId()) : null;
         if (replica != null) {
@@ -390,7 +397,26 @@ public final class Hibernation implements SleepPolicy {
     private void park(Replica replica) {
         groups.input(replica, new LocalInput.LeaderLost());
         groups.suspend(replica, Phase.PARKED);
+        for (Member member : replica.raft().membership().members().values()) {
+            if (!peers.isOwn(member.hostId()) && !peers.lacksFeature(member.hostId(), Handshake.HIBERNATION)) {
+                pulses.expect(member.hostId(), timers.protocolNowNs());
+            }
+        }
         pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());
+    }
+
+    private boolean canReachQuorum(Replica replica) {
+        return replica.raft().suspension().hasQuorumWithout(member -> pulses.isLost(replica.hostOf(member)));
+    }
+
+    /** A lost host is back, so the groups that have a member on it get another regular turn. */
+    private void retrySooner(String host) {
+        for (Replica replica : pacer.retries()) {
+            if (replica.memberOn(host) != 0) {
+                replica.sleep().triedElection = false;
+                pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());
+            }
+        }
     }
 
     private boolean campaignsFirst(Replica replica) {
@@ -415,7 +441,7 @@ public final class Hibernation implements SleepPolicy {
 
     public void admitQueued() {
         pacer.admit(timers.protocolNowNs(), replica -> {
-            if (replica.sleep().phase == Phase.PARKED || campaignsFirst(replica)) {
+            if (replica.sleep().phase != Phase.UNSURE || campaignsFirst(replica)) {
                 wakeAndElect(replica);
             } else {
                 wake(replica);

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HostPulses {
     private static final int PULSES_PER_TIMEOUT = 3;
+    /** In place of a worker's number, until the first pulse of an expected host arrives. */
+    private static final int ANY_WORKER = -1;
 
     /** The pulses of one worker of a peer. */
     private static final class Source {
@@ -83,6 +85,16 @@ final class HostPulses {
         return peer(host).sentEpoch;
     }
 
+    /** Starts to exchange pulses with a host. It counts as lost unless one arrives within this worker's timeout. */
+    void expect(String host, long nowNs) {
+        Peer peer = peer(host);
+        if (peer.sources.isEmpty() && !peer.lost) {
+            Source placeholder = new Source();
+            placeholder.expiresNs = nowNs + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+            peer.sources.put(ANY_WORKER, placeholder);
+        }
+    }
+
     /** Whether a worker of that host is alive and has sent no notice since it had this epoch. */
     boolean isCurrent(String host, long epoch) {
         for (Source source : peer(host).sources.values()) {
@@ -120,6 +132,7 @@ final class HostPulses {
     /** Returns false if a notice was missed or the sender has restarted. */
     boolean onPulse(String host, HostMessage.Pulse pulse, long nowNs) {
         Peer peer = peer(host);
+        peer.sources.remove(ANY_WORKER);
         Source source = peer.sources.get(pulse.worker());
         boolean expected = source == null || pulse.epoch() == source.epoch + (pulse.notice() ? 1 : 0);
         if (source == null) {

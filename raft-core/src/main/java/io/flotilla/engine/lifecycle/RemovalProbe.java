@@ -39,7 +39,8 @@ public final class RemovalProbe {
         TreeSet<Long> now = new TreeSet<>();
         groups.forEachWithoutLeader(replica -> {
             now.add(replica.key().groupId());
-            if (before.contains(replica.key().groupId())) {
+            // A replica that takes turns with others in the election pacer is seldom awake at two looks in a row.
+            if (before.contains(replica.key().groupId()) || replica.sleep().triedElection) {
                 ask(replica);
             }
         });
