@@ -68,6 +68,8 @@ public final class Engine {
     /** Of all proposals under way whose groups have no replica here. */
     private static final long MAX_DISTANT_BYTES = 64 << 20;
 
+    private static final long SLOW_STORE_MS = 1_000;
+
     private final EngineContext context;
     private final LogDb store;
     private final Transport transport;
@@ -387,9 +389,15 @@ public final class Engine {
         return failure != null ? failure : logWriter.fenced();
     }
 
-    /** How long the log store has been busy with one commit, in milliseconds. */
+    /** Whether this host should be given leaderships: a leader with a full or stalled store blocks its group. */
+    public boolean acceptsLeaders() {
+        return !draining && failure() == null && !isStoreFull() && commitUnderWayMs() < SLOW_STORE_MS;
+    }
+
+    /** How long the oldest pending write has waited for the log store, in milliseconds; 0 while the disk is full. */
     public long commitUnderWayMs() {
-        return TimeUnit.NANOSECONDS.toMillis(logWriter.savingForNs());
+        return TimeUnit.NANOSECONDS.toMillis(
+                Math.max(logWriter.savingForNs(), isStoreFull() ? 0 : context.storeSilence().longestNs()));
     }
 
     /** User code that does not return, in words. */

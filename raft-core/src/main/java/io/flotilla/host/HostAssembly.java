@@ -85,7 +85,8 @@ public final class HostAssembly {
             this.groups = new HostGroups(
                     catalog, replicas, lifecycle, calls, new ConsistencyChecks(engine, requests, calls, hostCalls));
             this.reads = new HostReads(requests, calls, store);
-            this.status = new HostStatus(config.hostId(), engine, transport, lifecycle, replicas);
+            this.status =
+                    new HostStatus(config.hostId(), engine, transport, lifecycle, replicas, this::placementProblems);
             events.connect(lifecycle, new GroupCallServer(requests, hostCalls));
             this.placement = config.placement() ? new HostPlacement(this, store.records()) : null;
             store.releaseRecovered();
@@ -137,6 +138,10 @@ public final class HostAssembly {
         if (placement != null) {
             agents.add(engine.runBeside(placement.start()));
         }
+    }
+
+    private List<String> placementProblems() {
+        return placement == null ? List.of() : placement.problems();
     }
 
     public HostInfo info() {

@@ -56,6 +56,11 @@ public final class HostGroups implements Groups {
                 .toList();
     }
 
+    /** The number of recorded replicas that are not started. */
+    public int stoppedCount() {
+        return catalog.count(groupId -> replicas.get(groupId) == null);
+    }
+
     @Override
     public SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories) {
         EngineThreads.requireOutside("Groups.startAll");

@@ -7,11 +7,15 @@ import io.flotilla.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /** Computes a host's health and status messages. Thread safe. */
 public final class HostStatus {
     /** A commit that takes longer is worth a word. */
-    private static final long SLOW_COMMIT_MS = 2_000;
+    public static final long SLOW_COMMIT_MS = 2_000;
+
+    /** After this long, leaders give up on the store, and the host is not ready. */
+    private static final long STALLED_COMMIT_MS = 5_000;
 
     private static final String OK = "ok";
 
@@ -20,9 +24,16 @@ public final class HostStatus {
     private final Transport transport;
     private final ReplicaLifecycle lifecycle;
     private final ReplicaRegistry replicas;
+    private final Supplier<List<String>> placementProblems;
 
     public HostStatus(
-            String hostId, Engine engine, Transport transport, ReplicaLifecycle lifecycle, ReplicaRegistry replicas) {
+            String hostId,
+            Engine engine,
+            Transport transport,
+            ReplicaLifecycle lifecycle,
+            ReplicaRegistry replicas,
+            Supplier<List<String>> placementProblems) {
+        this.placementProblems = placementProblems;
         this.hostId = hostId;
         this.engine = engine;
         this.transport = transport;
@@ -34,6 +45,8 @@ public final class HostStatus {
         boolean live = !lifecycle.isClosed() && engine.failure() == null;
         boolean ready = live
                 && !engine.isStoreFull()
+                && engine.commitUnderWayMs() < STALLED_COMMIT_MS
+                && lifecycle.failures().ofRecorded().isEmpty()
                 && lifecycle.joining().isEmpty()
                 && replicas.all().stream().allMatch(HostStatus::serves);
         return new HostHealth(live, ready, problems());
@@ -70,6 +83,16 @@ public final class HostStatus {
             lines.add("a log store commit has been running for " + commitMs + " ms: the disk is slow or stalled");
         }
         lines.addAll(lifecycle.joining());
+        lifecycle
+                .failures()
+                .ofJoins()
+                .forEach((group, reason) -> lines.add("group " + group + " could not be joined: " + reason));
+        lifecycle.failures().ofRecorded().forEach((group, reason) -> {
+            if (replicas.get(group) == null) {
+                lines.add("group " + group + " could not be started: " + reason);
+            }
+        });
+        lines.addAll(placementProblems.get());
         lines.addAll(engine.refusedHosts().messages());
         lines.addAll(engine.stuck());
         new TreeMap<>(transport.connections()).forEach((host, connection) -> {

@@ -75,7 +75,7 @@ public final class LeaderBalancer implements EngineAgent {
             return 0;
         }
         announceAtNs = nowNs + ANNOUNCE_NS;
-        if (suspended.getAsBoolean() || engine.isDraining() || engine.failure() != null || engine.isStoreFull()) {
+        if (suspended.getAsBoolean() || !engine.acceptsLeaders()) {
             return 0;
         }
         List<ReplicaHandle> led = replicas.all().stream()

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -236,6 +237,12 @@ public final class ReplicaCatalog {
         return entries.values().stream()
                 .sorted(Comparator.comparingLong(entry -> entry.group.groupId()))
                 .toList();
+    }
+
+    synchronized int count(LongPredicate groups) {
+        return (int) entries.values().stream()
+                .filter(entry -> groups.test(entry.group.groupId()))
+                .count();
     }
 
     /** Whether some replica was added to a running group. */

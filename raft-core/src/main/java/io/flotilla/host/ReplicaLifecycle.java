@@ -22,7 +22,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
@@ -50,8 +52,8 @@ public final class ReplicaLifecycle implements GroupEvents {
         @Nullable
         GroupConfig joining;
 
-        @Nullable
-        String joinFailure;
+        /** The resolver created this slot for an invitation. */
+        boolean resolved;
         /** Completes when the state machine that is being opened has been handed to its worker, or closed again. */
         CompletableFuture<@Nullable Void> opened = DONE;
         /** Null until the replica is told to stop. */
@@ -74,6 +76,7 @@ public final class ReplicaLifecycle implements GroupEvents {
     private final ReplicaStarter starter;
     private final @Nullable ReplicaResolver resolver;
     private final StateCleanup cleanup;
+    private final StartFailures failures;
     private final ReplicaRegistry replicas;
     private final Object lock = new Object();
     private final Long2ObjectHashMap<Slot> slots = new Long2ObjectHashMap<>();
@@ -91,6 +94,7 @@ public final class ReplicaLifecycle implements GroupEvents {
         this.starter = new ReplicaStarter(config, engine, catalog);
         this.replicas = replicas;
         this.resolver = resolver;
+        this.failures = new StartFailures(engine.clock());
         this.cleanup = new StateCleanup(resolver, engine);
         catalog.uncleaned().forEach(cleanup::run);
     }
@@ -131,6 +135,9 @@ public final class ReplicaLifecycle implements GroupEvents {
             synchronized (lock) {
                 if (slot.stopped == null) {
                     slots.remove(groupId);
+                    if (e instanceof FlotillaException.Unavailable && catalog.get(groupId) != null) {
+                        failures.onOpenFailed(groupId, String.valueOf(e.getMessage()));
+                    }
                 }
             }
             throw e;
@@ -199,6 +206,7 @@ public final class ReplicaLifecycle implements GroupEvents {
                 catalog.put(prepared.entry());
                 replicas.put(handle);
                 engine.worker(handle.worker()).order(prepared.command());
+                failures.clear(handle.config().groupId());
                 slot.joining = null;
                 slot.opened = DONE;
                 return;
@@ -225,7 +233,8 @@ public final class ReplicaLifecycle implements GroupEvents {
         long groupId = invitation.groupId();
         boolean current = invitation.replicaId() > catalog.removedReplica(groupId)
                 && invitation.replicaId() != invitation.leaderId()
-                && !engine.destroyed().contains(groupId);
+                && !engine.destroyed().contains(groupId)
+                && failures.mayJoin(groupId);
         if (current) {
             resolve(groupId);
         }
@@ -252,14 +261,25 @@ public final class ReplicaLifecycle implements GroupEvents {
                     invitation.replicaId(),
                     invitation.leaderHost());
         } catch (FlotillaException e) {
-            if (!isCancelled(slot)) {
-                LOG.error("cannot join group {}: {}", groupId, e.getMessage(), e);
-            }
-            synchronized (lock) {
-                slot.joinFailure = String.valueOf(e.getMessage());
-            }
+            onJoinFailed(groupId, slot, e);
         } finally {
             opened.complete(null);
+        }
+    }
+
+    /** The leader repeats its invitation, so the join is tried again after a pause. */
+    private void onJoinFailed(long groupId, Slot slot, FlotillaException cause) {
+        synchronized (lock) {
+            if (isCancelled(slot)) {
+                return;
+            }
+            if (slot.resolved) {
+                slots.remove(groupId);
+            }
+            if (failures.onJoinFailed(groupId, String.valueOf(cause.getMessage()))) {
+                LOG.error("cannot join group {}, and will retry: {}", groupId, cause.getMessage(), cause);
+            }
+            engine.worker(engine.workerOf(groupId)).order(new Control.Declined(groupId));
         }
     }
 
@@ -274,6 +294,7 @@ public final class ReplicaLifecycle implements GroupEvents {
                 return;
             }
             Slot slot = new Slot(factory);
+            slot.resolved = true;
             slot.joining = resolver.settings(GroupConfig.joining(groupId));
             if (slot.joining.groupId() != groupId) {
                 throw new IllegalArgumentException("its settings are for group " + slot.joining.groupId());
@@ -285,7 +306,9 @@ public final class ReplicaLifecycle implements GroupEvents {
                 }
             }
         } catch (Throwable e) { // whatever user code throws
-            LOG.warn("the resolver failed for group {}, so its invitation is declined: {}", groupId, e.toString());
+            if (failures.onJoinFailed(groupId, "the resolver failed, so the invitation is declined: " + e)) {
+                LOG.warn("the resolver failed for group {}, so its invitation is declined: {}", groupId, e.toString());
+            }
         }
     }
 
@@ -325,6 +348,11 @@ public final class ReplicaLifecycle implements GroupEvents {
         } catch (FlotillaException e) {
             if (!isCancelled(slot)) {
                 LOG.error("{} failed to install a snapshot and will retry: {}", handle.key(), e.getMessage(), e);
+                synchronized (lock) {
+                    if (!isCancelled(slot)) {
+                        failures.onOpenFailed(groupId, String.valueOf(e.getMessage()));
+                    }
+                }
                 engine.worker(handle.worker()).order(new Control.NotRecovered(handle, String.valueOf(e.getMessage())));
             }
         } finally {
@@ -379,6 +407,7 @@ public final class ReplicaLifecycle implements GroupEvents {
             requireOpen(); // under the lock, so that close either refuses this stop or answers it
             Slot slot = slots.get(groupId);
             ReplicaHandle handle = replicas.remove(groupId);
+            failures.clear(groupId);
             if (handle == null && (slot == null || slot.stopped != null)) {
                 return CompletableFuture.failedFuture(new FlotillaException.UnknownGroup(groupId));
             }
@@ -394,6 +423,7 @@ public final class ReplicaLifecycle implements GroupEvents {
         }
         CompletableFuture<@Nullable Void> stopped = new CallerFuture<>();
         slot.stopped = stopped;
+        failures.clear(groupId);
         CompletableFuture<@Nullable InitialState> left = new CompletableFuture<>();
         var unused = left.handle((restart, cause) -> restart)
                 .thenCombine(slot.opened, (restart, nothing) -> restart)
@@ -441,6 +471,7 @@ public final class ReplicaLifecycle implements GroupEvents {
             }
             Slot slot = new Slot(WitnessMachine.FACTORY); // never opened
             slot.stopped = deleted;
+            failures.clear(groupId);
             slots.put(groupId, slot);
         }
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
@@ -465,11 +496,31 @@ public final class ReplicaLifecycle implements GroupEvents {
         synchronized (lock) {
             Slot slot = slots.get(groupId);
             return replicas.member(groupId) != null
-                    || (slot != null && slot.joining != null && slot.joinFailure == null && slot.stopped == null);
+                    || (slot != null
+                            && slot.joining != null
+                            && !failures.hasFailedToJoin(groupId)
+                            && slot.stopped == null);
         }
     }
 
-    /** Describes each pending or failed join. */
+    public StartFailures failures() {
+        return failures;
+    }
+
+    /** The groups whose state machine is being opened here for a replica that is not running yet. */
+    public SortedSet<Long> opening() {
+        SortedSet<Long> groups = new TreeSet<>();
+        synchronized (lock) {
+            slots.forEach((group, slot) -> {
+                if (!slot.opened.isDone() && replicas.get(group) == null) {
+                    groups.add(group);
+                }
+            });
+        }
+        return groups;
+    }
+
+    /** Describes each pending join. */
     List<String> joining() {
         Map<Long, String> lines = new TreeMap<>();
         synchronized (lock) {
@@ -478,9 +529,9 @@ public final class ReplicaLifecycle implements GroupEvents {
                     lines.put(
                             group,
                             "group " + group
-                                    + (slot.joinFailure == null
-                                            ? " has not added this host as a member yet"
-                                            : " could not be joined: " + slot.joinFailure));
+                                    + (failures.hasFailedToJoin(group)
+                                            ? " waits for another attempt to join"
+                                            : " has not added this host as a member yet"));
                 }
             });
         }

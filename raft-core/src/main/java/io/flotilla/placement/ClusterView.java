@@ -25,12 +25,20 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * The state of a host.
      *
      * @param up whether it answered
-     * @param acceptsLeaders false if it is down, is draining or has a full disk
+     * @param acceptsLeaders false if it is down or draining, or its log store is full or stalled
      * @param downFor for how long the metadata leader has seen it down; zero in views from other hosts
+     * @param acceptsReplicas false if it is down, or its log store is full or stalled
+     * @param stoppedReplicas the number of replicas that it stores but does not run, and so does not report
      */
-    public record Host(boolean up, boolean acceptsLeaders, Duration downFor) {
+    public record Host(
+            boolean up, boolean acceptsLeaders, Duration downFor, boolean acceptsReplicas, int stoppedReplicas) {
         /** A healthy host. */
         public static final Host UP = new Host(true, true, Duration.ZERO);
+
+        /** Creates a host that accepts replicas if it is up, and runs all that it stores. */
+        public Host(boolean up, boolean acceptsLeaders, Duration downFor) {
+            this(up, acceptsLeaders, downFor, up, 0);
+        }
 
         /** Returns a host that has been down for this long. */
         public static Host down(Duration time) {
@@ -64,6 +72,9 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param lost whether its host has come back with another disk
      * @param state what its host reported; null if the host is down or does not run this replica
      * @param appliedIndex what its host reported; otherwise 0
+     * @param problem why it makes no progress although its host is up; empty if no reason is known
+     * @param blockedFor for how long the metadata leader has seen a problem during the current move; zero in views from
+     *     other hosts
      */
     public record Replica(
             String hostId,
@@ -71,7 +82,25 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
             MemberRole target,
             boolean lost,
             @Nullable ReplicaRole state,
-            long appliedIndex) {
+            long appliedIndex,
+            String problem,
+            Duration blockedFor) {
+        /** Creates a member without a problem. */
+        public Replica(
+                String hostId,
+                MemberRole role,
+                MemberRole target,
+                boolean lost,
+                @Nullable ReplicaRole state,
+                long appliedIndex) {
+            this(hostId, role, target, lost, state, appliedIndex, "", Duration.ZERO);
+        }
+
+        /** Returns whether it is catching up in order to vote. */
+        public boolean isJoining() {
+            return role == MemberRole.LEARNER && (target == MemberRole.VOTER || target == MemberRole.WITNESS);
+        }
+
         /** Returns whether it is joining or leaving. */
         public boolean isMoving() {
             return role != target || role == MemberRole.LEAVING;

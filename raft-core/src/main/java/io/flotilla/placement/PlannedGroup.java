@@ -34,6 +34,18 @@ final class PlannedGroup {
         host.load -= isCounted() ? 1 : 0;
     }
 
+    /** Whether its replica on that host works, or a new one there can be expected to. */
+    boolean worksOn(PlannedHost host) {
+        for (ClusterView.Replica replica : observed.replicas()) {
+            if (replica.hostId().equals(host.id)
+                    && !replica.lost()
+                    && !replica.problem().isEmpty()) {
+                return false;
+            }
+        }
+        return host.state.up();
+    }
+
     void changedFor(Move.Reason why) {
         reason = reason == null ? why : reason;
     }

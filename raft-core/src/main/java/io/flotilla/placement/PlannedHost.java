@@ -27,6 +27,11 @@ final class PlannedHost implements Comparable<PlannedHost> {
     }
 
     boolean acceptsReplicas() {
+        return state.acceptsReplicas() && isAvailable();
+    }
+
+    /** It is up and stays. */
+    boolean isAvailable() {
         return state.up() && !leaving;
     }
 

@@ -19,13 +19,14 @@ import org.jspecify.annotations.Nullable;
  * leadership transfers only when no replica has to move. A balanced cluster yields no move.
  */
 public final class Planner {
-    /** A move is planned again once a host that it needs has been down for this long. */
-    private static final Duration STALLED = Duration.ofSeconds(10);
+    /** A move is planned again once a replica that it needs has been down or blocked for this long. */
+    public static final Duration STALLED = Duration.ofSeconds(10);
 
     private final PlacementConfig config;
     private final ClusterView view;
     private final Map<String, PlannedHost> hosts = new TreeMap<>();
     private final Map<String, Integer> zones = new TreeMap<>();
+    private final List<PlannedHost> available;
     private final List<PlannedHost> receivers;
     private final int staying;
     /** The groups that may be changed. */
@@ -39,10 +40,11 @@ public final class Planner {
                 .filter(host -> !host.leaving)
                 .toList();
         staying = members.size();
+        available = members.stream().filter(PlannedHost::isAvailable).toList();
         receivers = members.stream().filter(PlannedHost::acceptsReplicas).toList();
         // Many hosts down at once suggests a partition, in which rebuilding would only overload the rest.
         Duration replaceAfter = config.balancing().replaceAfter();
-        if (!replaceAfter.isZero() && 3 * (staying - receivers.size()) <= staying) {
+        if (!replaceAfter.isZero() && 3 * (staying - available.size()) <= staying) {
             members.forEach(host -> host.dead = host.state.downFor().compareTo(replaceAfter) >= 0);
         }
     }
@@ -63,7 +65,7 @@ public final class Planner {
                 continue;
             }
             restoreCount(group);
-            if (group.hosts.stream().allMatch(PlannedHost::acceptsReplicas)) {
+            if (group.hosts.stream().allMatch(host -> host.isAvailable() && group.worksOn(host))) {
                 spreadOverZones(group);
                 if (group.isCounted()) {
                     group.hosts.forEach(host -> host.movable.add(group));
@@ -122,8 +124,10 @@ public final class Planner {
             }
             if (replica.target() == MemberRole.VOTER) {
                 PlannedHost host = host(replica.hostId());
-                boolean gone =
-                        replica.lost() || host.dead || host.state.downFor().compareTo(STALLED) >= 0;
+                boolean gone = replica.lost()
+                        || host.dead
+                        || host.state.downFor().compareTo(STALLED) >= 0
+                        || replica.blockedFor().compareTo(STALLED) >= 0;
                 joinerGone |= replica.isMoving() && (gone || host.leaving);
                 margin += gone ? -1 : 1;
             }
@@ -132,7 +136,7 @@ public final class Planner {
     }
 
     private static void pin(PlannedGroup group, List<PlannedHost> pinned) {
-        if (pinned.stream().allMatch(host -> host.state.up() || group.hosts.contains(host))) {
+        if (pinned.stream().allMatch(host -> host.state.acceptsReplicas() || group.hosts.contains(host))) {
             List.copyOf(group.hosts).forEach(group::remove);
             pinned.forEach(group::add);
             group.changedFor(Move.Reason.CONSTRAINT);
@@ -182,7 +186,7 @@ public final class Planner {
     private static PlannedHost mostDispensable(PlannedGroup group) {
         return Collections.max(
                 group.hosts,
-                Comparator.<PlannedHost, Boolean>comparing(host -> !host.state.up())
+                Comparator.<PlannedHost, Boolean>comparing(host -> !group.worksOn(host))
                         .thenComparingInt(group::inZoneOf)
                         .thenComparing(Comparator.naturalOrder()));
     }
@@ -214,15 +218,18 @@ public final class Planner {
                 .map(ClusterView.Replica::hostId)
                 .sorted()
                 .toList();
-        // A wiped host that is down again cannot receive its new replica.
+        // A wiped host cannot always receive its new replica.
         List<String> to = group.hosts.stream()
-                .filter(host -> host.state.up() || from.contains(host.id))
+                .filter(host -> host.state.acceptsReplicas() || from.contains(host.id))
                 .map(host -> host.id)
                 .sorted()
                 .toList();
         boolean differs =
                 observed.isMoving() || from.size() != observed.replicas().size() || !from.equals(to);
-        if (differs && 2 * group.hosts.stream().filter(host -> host.state.up()).count() > to.size()) {
+        long working = group.hosts.stream()
+                .filter(host -> to.contains(host.id) && group.worksOn(host))
+                .count();
+        if (differs && 2 * working > to.size()) {
             moves.add(new Move(observed.groupId(), observed.membershipIndex(), reason, from, to));
         }
     }
@@ -247,7 +254,7 @@ public final class Planner {
             }
         }
         new LoadSpreader(
-                        receivers.stream()
+                        available.stream()
                                 .filter(host -> host.state.acceptsLeaders())
                                 .toList(),
                         true)

@@ -16,6 +16,11 @@ public final class StoreStall {
     /** Notes what a worker (from 0) sees. Any thread. @return the longest that any of them has waited */
     public long note(int worker, long ns) {
         silentNs.set(worker, ns);
+        return longestNs();
+    }
+
+    /** The longest that any worker had waited at its last check. Any thread. */
+    public long longestNs() {
         long longest = 0;
         for (int i = 0; i < silentNs.length(); i++) {
             longest = Math.max(longest, silentNs.get(i));

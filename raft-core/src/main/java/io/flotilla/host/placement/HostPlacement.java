@@ -40,6 +40,7 @@ public final class HostPlacement implements Placement {
     private volatile boolean outdated;
 
     private volatile long polledNs;
+    private volatile List<String> problems = List.of();
 
     public HostPlacement(HostAssembly host, Map<String, byte[]> records) {
         this.host = host;
@@ -71,8 +72,7 @@ public final class HostPlacement implements Placement {
             polledNs = host.engine.clock().nanoTime();
             outdated = version != version();
         }
-        return CompletableFuture.completedFuture(
-                HostReport.encodePage(host.engine, host.replicas.all(), request.getLong()));
+        return CompletableFuture.completedFuture(HostReport.encodePage(host, request.getLong()));
     }
 
     @Override
@@ -160,6 +160,15 @@ public final class HostPlacement implements Placement {
             polledNs = nowNs;
         }
         return due;
+    }
+
+    /** What keeps placement from finishing its work. Empty unless this host leads the metadata group. */
+    public List<String> problems() {
+        return problems;
+    }
+
+    void publishProblems(List<String> lines) {
+        problems = lines;
     }
 
     long version() {

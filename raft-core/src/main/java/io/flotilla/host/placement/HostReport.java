@@ -3,10 +3,13 @@ package io.flotilla.host.placement;
 import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
 import io.flotilla.engine.Engine;
+import io.flotilla.host.HostAssembly;
+import io.flotilla.host.HostStatus;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaStatus;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -16,16 +19,22 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What one host reports about its replicas. It is fetched in pages, each a flag, then rows that start with a 1, then a
- * 0 and whether more pages follow.
+ * What one host reports about its replicas. It is fetched in pages, each a flag, then rows that start with a 1, then a 0
+ * and whether more pages follow. The last page ends with the host's problems. Release {@code a30804b1} neither writes nor
+ * reads that part.
  */
 final class HostReport {
     private static final int PAGE_BYTES = 512 << 10;
+    /** With these two limits, the problems add at most 160 KiB to a page. */
+    private static final int MAX_PROBLEMS = 256;
+
+    private static final int MAX_PROBLEM_CHARS = 200;
 
     /** A member, as the reporting replica sees it. */
     record Peer(long replicaId, String hostId, MemberRole role, MemberRole target, boolean lost) {}
@@ -43,13 +52,23 @@ final class HostReport {
     final TreeMap<Long, Row> rows = new TreeMap<>();
 
     boolean acceptsLeaders;
+    int stoppedReplicas;
+    /** What keeps all its replicas from making progress; empty if nothing does. */
+    String storeProblem = "";
+
+    /** By group id. Empty for a replica that is not running yet, but whose state machine is being opened. */
+    private final Map<Long, String> problems = new TreeMap<>();
+    /** Whether a missing replica is known not to be starting. */
+    private boolean listsAllProblems;
 
     /** Encodes the replicas from {@code firstGroup} on, as many as fit a page. */
-    static byte[] encodePage(Engine engine, Collection<ReplicaHandle> replicas, long firstGroup) {
+    static byte[] encodePage(HostAssembly host, long firstGroup) {
+        Engine engine = host.engine;
+        Collection<ReplicaHandle> replicas = host.replicas.all();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         KnownStores stores = engine.pins().stores();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeBoolean(!engine.isDraining() && !engine.isStoreFull());
+            out.writeBoolean(engine.acceptsLeaders());
             Iterator<ReplicaHandle> rest = replicas.iterator();
             while (rest.hasNext() && out.size() < PAGE_BYTES) {
                 ReplicaHandle handle = rest.next();
@@ -60,10 +79,58 @@ final class HostReport {
             }
             out.writeBoolean(false);
             out.writeBoolean(rest.hasNext());
+            if (!rest.hasNext()) {
+                writeProblems(out, host, replicas);
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         return bytes.toByteArray();
+    }
+
+    private static void writeProblems(DataOutputStream out, HostAssembly host, Collection<ReplicaHandle> replicas)
+            throws IOException {
+        boolean stalled = host.engine.commitUnderWayMs() >= HostStatus.SLOW_COMMIT_MS;
+        out.writeUTF(host.engine.isStoreFull() ? "the disk is full" : stalled ? "the log store has stalled" : "");
+        out.writeInt(host.groups.stoppedCount());
+        Map<Long, String> problems = new LinkedHashMap<>();
+        host.lifecycle.opening().forEach(group -> problems.put(group, ""));
+        problems.putAll(host.lifecycle.failures().ofJoins());
+        problems.putAll(host.lifecycle.failures().ofRecorded());
+        for (ReplicaHandle handle : replicas) {
+            ReplicaStatus status = handle.status();
+            if (status.hasFailed() || handle.isStuck() || (status.role().equals("learner") && !status.isReady())) {
+                problems.put(handle.config().groupId(), handle.words());
+            }
+        }
+        out.writeInt(problems.size());
+        for (Map.Entry<Long, String> problem :
+                problems.entrySet().stream().limit(MAX_PROBLEMS).toList()) {
+            out.writeLong(problem.getKey());
+            out.writeUTF(problem.getValue()
+                    .substring(0, Math.min(MAX_PROBLEM_CHARS, problem.getValue().length())));
+        }
+    }
+
+    private void readProblems(DataInputStream in) throws IOException {
+        storeProblem = in.readUTF();
+        stoppedReplicas = in.readInt();
+        int count = in.readInt();
+        listsAllProblems = count <= MAX_PROBLEMS;
+        for (int left = Math.min(count, MAX_PROBLEMS); left > 0; left--) {
+            problems.put(in.readLong(), in.readUTF());
+        }
+    }
+
+    /** Why this host's member of a group makes no progress; empty if no reason is known. */
+    String problem(long groupId, boolean running) {
+        String reported = storeProblem.isEmpty() ? problems.get(groupId) : storeProblem;
+        if (reported != null) {
+            return reported;
+        }
+        return running || !listsAllProblems
+                ? ""
+                : "the replica is not running: it is stopped, the resolver declines it, or its leader cannot reach the host";
     }
 
     private static void writeRow(DataOutputStream out, GroupInfo info, KnownStores stores) throws IOException {
@@ -111,7 +178,11 @@ final class HostReport {
                             in.readBoolean()));
                 }
             }
-            return in.readBoolean() && rows.size() > before;
+            boolean more = in.readBoolean();
+            if (in.available() > 0) {
+                readProblems(in);
+            }
+            return more && rows.size() > before;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -41,10 +41,15 @@ final class PlacementDriver implements EngineAgent {
 
     private record Round(ClusterView view, @Nullable PlacementConfig config) {}
 
+    private record Transfer(String toHost, CompletableFuture<?> result) {}
+
     private final HostAssembly host;
     private final HostPlacement placement;
-    private final Map<String, Long> downSinceNs = new TreeMap<>();
+    private final Obstacles obstacles = new Obstacles();
     private final List<CompletableFuture<?>> inFlight = new ArrayList<>();
+    /** The transfers in {@link #inFlight}, whose results are looked at in the next round. */
+    private final List<Transfer> transfers = new ArrayList<>();
+
     private @Nullable CompletableFuture<Round> round;
     private long tickAtNs;
     private long roundAtNs;
@@ -88,10 +93,15 @@ final class PlacementDriver implements EngineAgent {
         ReplicaHandle metadata = host.replicas.get(Placement.METADATA_GROUP);
         CompletableFuture<Round> finished = round;
         round = null;
+        transfers.stream()
+                .filter(transfer -> transfer.result.isCompletedExceptionally())
+                .forEach(transfer -> obstacles.onTransferFailed(transfer.toHost, nowNs));
+        transfers.clear();
         if (metadata == null
                 || !metadata.status().isActive()
                 || metadata.leader().replicaId() != metadata.config().replicaId()) {
-            downSinceNs.clear();
+            obstacles.clear();
+            placement.publishProblems(List.of());
             if (placement.takeRefresh(nowNs)) {
                 inFlight.add(placement.read(TIMEOUT));
             }
@@ -113,36 +123,25 @@ final class PlacementDriver implements EngineAgent {
                 || !observed.view.hosts().keySet().containsAll(config.hosts().keySet())) {
             return;
         }
-        ClusterView view = withDowntimes(observed.view, nowNs);
+        ClusterView view = obstacles.update(observed.view, nowNs);
         List<Move> moves = Planner.plan(config, view);
-        start(moves, config, view);
+        Set<Long> planned = new TreeSet<>();
+        moves.stream().filter(move -> move.reason() != Move.Reason.LEADER).forEach(move -> planned.add(move.groupId()));
+        placement.publishProblems(obstacles.describe(config, view, planned, nowNs));
+        start(moves, planned, config, view);
         dropEmptyHosts(config, view);
         roundAtNs = inFlight.isEmpty()
                 ? nowNs + IDLE_NS + IDLE_NS_PER_GROUP * view.groups().size()
                 : nowNs;
     }
 
-    private ClusterView withDowntimes(ClusterView view, long nowNs) {
-        downSinceNs
-                .keySet()
-                .removeIf(
-                        id -> view.hosts().getOrDefault(id, ClusterView.Host.UP).up());
-        SortedMap<String, ClusterView.Host> hosts = new TreeMap<>(view.hosts());
-        hosts.replaceAll((id, state) -> state.up()
-                ? state
-                : ClusterView.Host.down(Duration.ofNanos(nowNs - downSinceNs.computeIfAbsent(id, key -> nowNs))));
-        return new ClusterView(hosts, view.groups());
-    }
-
-    private void start(List<Move> moves, PlacementConfig config, ClusterView view) {
+    private void start(List<Move> moves, Set<Long> planned, PlacementConfig config, ClusterView view) {
         PlacementConfig.Balancing limits = config.balancing();
-        Set<Long> planned = new TreeSet<>();
-        moves.forEach(move -> planned.add(move.groupId()));
         Map<String, Integer> busy = new TreeMap<>();
         int moving = 0;
         for (ClusterView.Group group : view.groups()) {
-            // Moves that are stuck without a quorum, or are about to be replaced, must not use up the limits.
-            if (group.isMoving() && !group.leader().isEmpty() && !planned.contains(group.groupId())) {
+            // Moves that are stuck, or are about to be replaced, must not use up the limits.
+            if (group.isMoving() && !planned.contains(group.groupId()) && Obstacles.ofMove(group, view) == null) {
                 moving++;
                 group.replicas().stream()
                         .filter(ClusterView.Replica::isMoving)
@@ -154,12 +153,16 @@ final class PlacementDriver implements EngineAgent {
         for (Move move : moves) {
             if (move.reason() == Move.Reason.LEADER) {
                 if (moving == 0 && inFlight.size() < limits.maxTransfers()) {
-                    inFlight.add(host.calls.transfer(move.groupId(), move.to().get(0), TIMEOUT));
+                    String to = move.to().get(0);
+                    CompletableFuture<?> result = host.calls.transfer(move.groupId(), to, TIMEOUT);
+                    transfers.add(new Transfer(to, result));
+                    inFlight.add(result);
                 }
                 continue;
             }
             List<String> working = move.changedHosts().stream()
-                    .filter(id -> !downSinceNs.containsKey(id))
+                    .filter(id ->
+                            view.hosts().getOrDefault(id, ClusterView.Host.UP).up())
                     .toList();
             if (moving < limits.maxMoves()
                     && working.stream().allMatch(id -> busy.getOrDefault(id, 0) < limits.maxMovesPerHost())) {
@@ -191,12 +194,20 @@ final class PlacementDriver implements EngineAgent {
                 empty.add(id);
             }
         });
-        // A group that nobody reported either does not exist yet, or is only on hosts that are down.
-        if (view.groups().stream()
-                        .filter(group -> config.manages(group.groupId()))
-                        .count()
-                < config.groups()) {
-            empty.removeAll(downSinceNs.keySet());
+        List<ClusterView.Group> managed = view.groups().stream()
+                .filter(group -> config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP)
+                .toList();
+        // Until the end of a change is committed, the group may still need the members that it removes.
+        if (managed.stream().anyMatch(group -> !group.isMoving() && group.commitIndex() < group.membershipIndex())) {
+            return;
+        }
+        // A group without a known leader may not exist yet, or may have moved to a host that does not report it.
+        if (managed.stream().filter(group -> !group.leader().isEmpty()).count() <= config.groups()) {
+            view.hosts().forEach((id, state) -> {
+                if (!state.up() || state.stoppedReplicas() > 0) {
+                    empty.remove(id);
+                }
+            });
         }
         view.groups().forEach(group -> group.replicas().forEach(replica -> empty.remove(replica.hostId())));
         if (!empty.isEmpty()) {

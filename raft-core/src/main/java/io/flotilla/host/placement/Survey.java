@@ -83,8 +83,14 @@ final class Survey {
     private ClusterView view() {
         SortedMap<String, ClusterView.Host> hosts = new TreeMap<>();
         asked.keySet().forEach(host -> hosts.put(host, ClusterView.Host.down(Duration.ZERO)));
-        reports.forEach(
-                (host, report) -> hosts.put(host, new ClusterView.Host(true, report.acceptsLeaders, Duration.ZERO)));
+        reports.forEach((host, report) -> hosts.put(
+                host,
+                new ClusterView.Host(
+                        true,
+                        report.acceptsLeaders,
+                        Duration.ZERO,
+                        report.storeProblem.isEmpty(),
+                        report.stoppedReplicas)));
         return new ClusterView(
                 hosts,
                 groups.entrySet().stream()
@@ -105,7 +111,9 @@ final class Survey {
                     member.target(),
                     member.lost(),
                     own == null ? null : own.state(),
-                    own == null ? 0 : own.appliedIndex()));
+                    own == null ? 0 : own.appliedIndex(),
+                    report == null ? "" : report.problem(groupId, own != null),
+                    Duration.ZERO));
             if (best.state() == ReplicaRole.LEADER && best.replicaId() == member.replicaId()) {
                 leader = member.hostId();
             }

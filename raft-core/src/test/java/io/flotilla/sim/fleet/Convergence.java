@@ -96,11 +96,16 @@ final class Convergence {
 
     private @Nullable String placementProblem() {
         PlacementConfig config = cluster.placementConfig();
-        if (config == null
-                || PlacementOperations.staying(config).size() < config.hosts().size()) {
-            return "hosts are still leaving: " + config;
+        if (config == null) {
+            return "no host has a configuration";
         }
+        List<String> staying = PlacementOperations.staying(config);
         for (String hostId : config.hosts().keySet()) {
+            if (!staying.contains(hostId)
+                    && cluster.groups.values().stream().allMatch(group -> group.copies.on(hostId) == null)) {
+                return hostId + " has no replicas, but is still leaving";
+            }
+
             if (!config.equals(cluster.host(hostId).cachedConfig())) {
                 return hostId + " does not have configuration " + config.version();
             }
@@ -132,9 +137,8 @@ final class Convergence {
         }
         int wanted = group.isMetadata() ? 3 : config.replicas();
         return hosts.size() == wanted
-                && config.hosts().keySet().containsAll(hosts)
-                && zones(config, hosts)
-                        == Math.min(wanted, zones(config, config.hosts().keySet()));
+                && PlacementOperations.staying(config).containsAll(hosts)
+                && zones(config, hosts) == Math.min(wanted, zones(config, PlacementOperations.staying(config)));
     }
 
     private static long zones(PlacementConfig config, Collection<String> hosts) {
@@ -169,10 +173,28 @@ final class Convergence {
     private @Nullable Problem healthProblem() {
         for (FleetHost host : cluster.hosts) {
             HostHealth health = host.runningNode().health();
-            if (!health.ready() || !health.problems().isEmpty()) {
+            if (!health.ready() || !health.problems().stream().allMatch(this::isExpected)) {
                 return new Problem(Invariant.HONEST_HEALTH, host + " has converged, but reports " + health);
             }
         }
         return null;
+    }
+
+    /** Whether a line describes a lasting condition that the operator has asked for. */
+    private boolean isExpected(String problem) {
+        for (GroupModel group : cluster.groups.values()) {
+            GroupInfo leader = cluster.leaderInfo(group);
+            if (leader != null
+                    && leader.membership().voters().size() == 1
+                    && problem.startsWith("[" + group.id + ":")
+                    && problem.contains("single copy")) {
+                return true;
+            }
+            if (!cluster.isManaged(group)
+                    && problem.startsWith("placement cannot move " + group + ": it is on leaving host")) {
+                return true;
+            }
+        }
+        return false;
     }
 }

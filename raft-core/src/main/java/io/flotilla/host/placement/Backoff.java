@@ -1,0 +1,44 @@
+package io.flotilla.host.placement;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Pauses for hosts at which something has failed. A pause doubles if the failure recurs soon after it. */
+final class Backoff {
+    private record Pause(long untilNs, long lengthNs, String reason) {}
+
+    private final long firstNs;
+    private final long longestNs;
+    private final Map<String, Pause> pauses = new TreeMap<>();
+
+    Backoff(Duration first, Duration longest) {
+        this.firstNs = first.toNanos();
+        this.longestNs = longest.toNanos();
+    }
+
+    void onFailure(String hostId, String reason, long nowNs) {
+        pauses.values().removeIf(pause -> nowNs - pause.untilNs > longestNs);
+        if (!isPaused(hostId, nowNs)) {
+            Pause last = pauses.get(hostId);
+            long lengthNs = last == null ? firstNs : Math.min(2 * last.lengthNs, longestNs);
+            pauses.put(hostId, new Pause(nowNs + lengthNs, lengthNs, reason));
+        }
+    }
+
+    boolean isPaused(String hostId, long nowNs) {
+        return reason(hostId, nowNs) != null;
+    }
+
+    /** Why the host is paused; null if it is not. */
+    @Nullable
+    String reason(String hostId, long nowNs) {
+        Pause pause = pauses.get(hostId);
+        return pause != null && nowNs - pause.untilNs < 0 ? pause.reason : null;
+    }
+
+    void clear() {
+        pauses.clear();
+    }
+}

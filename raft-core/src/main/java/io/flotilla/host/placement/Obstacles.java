@@ -1,0 +1,188 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.model.MemberRole;
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.placement.Planner;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the driver has learned over several rounds: how long hosts have been down and replicas blocked, and which hosts
+ * have failed to take a replica or a leadership. A new driver starts without it. Owned by the driver's thread.
+ */
+final class Obstacles {
+    private static final int MAX_LINES = 20;
+
+    private record Member(long groupId, String hostId) {}
+
+    private final Backoff replicas = new Backoff(Duration.ofSeconds(20), Duration.ofSeconds(80));
+    private final Backoff leaders = new Backoff(Duration.ofSeconds(2), Duration.ofSeconds(60));
+    private final Map<String, Long> downSinceNs = new TreeMap<>();
+    private Map<Member, Long> blockedSinceNs = new HashMap<>();
+
+    /** Records a new view, and returns it with the durations and pauses filled in. */
+    ClusterView update(ClusterView view, long nowNs) {
+        Map<Member, Long> blocked = new HashMap<>();
+        List<ClusterView.Group> groups = view.groups().stream()
+                .map(group ->
+                        group.isMoving() && !group.leader().isEmpty() ? withDurations(group, blocked, nowNs) : group)
+                .toList();
+        blockedSinceNs = blocked;
+        downSinceNs
+                .keySet()
+                .removeIf(
+                        id -> view.hosts().getOrDefault(id, ClusterView.Host.UP).up());
+        SortedMap<String, ClusterView.Host> hosts = new TreeMap<>(view.hosts());
+        hosts.replaceAll((id, state) -> state.up()
+                ? new ClusterView.Host(
+                        true,
+                        state.acceptsLeaders() && !leaders.isPaused(id, nowNs),
+                        Duration.ZERO,
+                        state.acceptsReplicas() && !replicas.isPaused(id, nowNs),
+                        state.stoppedReplicas())
+                : ClusterView.Host.down(Duration.ofNanos(nowNs - downSinceNs.computeIfAbsent(id, key -> nowNs))));
+        return new ClusterView(hosts, groups);
+    }
+
+    private ClusterView.Group withDurations(ClusterView.Group group, Map<Member, Long> blocked, long nowNs) {
+        List<ClusterView.Replica> members = new ArrayList<>();
+        for (ClusterView.Replica replica : group.replicas()) {
+            Duration blockedFor = Duration.ZERO;
+            if (!replica.problem().isEmpty()) {
+                Member member = new Member(group.groupId(), replica.hostId());
+                long sinceNs = blockedSinceNs.getOrDefault(member, nowNs);
+                blocked.put(member, sinceNs);
+                blockedFor = Duration.ofNanos(nowNs - sinceNs);
+            }
+            if (replica.isJoining() && blockedFor.compareTo(Planner.STALLED) >= 0) {
+                replicas.onFailure(replica.hostId(), name(group) + " could not join it: " + replica.problem(), nowNs);
+            }
+            members.add(new ClusterView.Replica(
+                    replica.hostId(),
+                    replica.role(),
+                    replica.target(),
+                    replica.lost(),
+                    replica.state(),
+                    replica.appliedIndex(),
+                    replica.problem(),
+                    blockedFor));
+        }
+        return new ClusterView.Group(
+                group.groupId(), group.leader(), group.term(), group.membershipIndex(), group.commitIndex(), members);
+    }
+
+    /** A transfer blocks its group's writes while it lasts, so one that has failed is not repeated at once. */
+    void onTransferFailed(String hostId, long nowNs) {
+        leaders.onFailure(hostId, "", nowNs);
+    }
+
+    void clear() {
+        replicas.clear();
+        leaders.clear();
+        downSinceNs.clear();
+        blockedSinceNs.clear();
+    }
+
+    /** Why the change in progress cannot finish; null if nothing is known to prevent it. */
+    static @Nullable String ofMove(ClusterView.Group group, ClusterView view) {
+        if (group.leader().isEmpty()) {
+            return "the group has no leader";
+        }
+        int margin = 0;
+        String missing = null;
+        for (ClusterView.Replica replica : group.replicas()) {
+            String reason = ofReplica(replica, view);
+            if (reason != null && replica.isJoining()) {
+                return reason;
+            }
+            if (replica.target() == MemberRole.VOTER || replica.target() == MemberRole.WITNESS) {
+                margin += reason == null ? 1 : -1;
+                missing = reason == null ? missing : reason;
+            }
+        }
+        return margin > 0 ? null : "the new voters have no majority; " + missing;
+    }
+
+    private static @Nullable String ofReplica(ClusterView.Replica replica, ClusterView view) {
+        if (view.hosts()
+                        .getOrDefault(replica.hostId(), ClusterView.Host.UP)
+                        .downFor()
+                        .compareTo(Planner.STALLED)
+                >= 0) {
+            return "host " + replica.hostId() + " is down";
+        }
+        return replica.blockedFor().compareTo(Planner.STALLED) >= 0
+                ? "on host " + replica.hostId() + ", " + replica.problem()
+                : null;
+    }
+
+    /** Describes what keeps placement from finishing its work, for the host's health. */
+    List<String> describe(PlacementConfig config, ClusterView view, Set<Long> planned, long nowNs) {
+        List<String> lines = new ArrayList<>();
+        for (String hostId : config.hosts().keySet()) {
+            String reason = replicas.reason(hostId, nowNs);
+            if (reason != null) {
+                lines.add("placement gives host " + hostId + " no new replicas for now, because " + reason);
+            }
+        }
+        for (ClusterView.Group group : view.groups()) {
+            String reason = group.isMoving()
+                    ? ofMove(group, view)
+                    : planned.contains(group.groupId()) ? null : ofRest(group, config, view);
+            if (reason != null) {
+                lines.add("placement cannot move " + name(group) + ": " + reason);
+            }
+        }
+        if (lines.size() > MAX_LINES) {
+            int omitted = lines.size() - MAX_LINES;
+            lines.subList(MAX_LINES, lines.size()).clear();
+            lines.add("placement has " + omitted + " more problems");
+        }
+        return List.copyOf(lines);
+    }
+
+    /** Why a group without a planned move stays on a leaving host, or off a host that it is pinned to. */
+    private static @Nullable String ofRest(ClusterView.Group group, PlacementConfig config, ClusterView view) {
+        List<String> hosts = group.replicas().stream()
+                .map(ClusterView.Replica::hostId)
+                .sorted()
+                .toList();
+        List<String> pin = config.pins().getOrDefault(group.groupId(), hosts);
+        String need = hosts.stream()
+                .filter(id ->
+                        config.hosts().containsKey(id) && config.hosts().get(id).leaving())
+                .findFirst()
+                .map(id -> "it is on leaving host " + id)
+                .orElse(pin.equals(hosts) ? null : "it is pinned to " + pin);
+        if (need == null) {
+            return null;
+        }
+        if (!config.manages(group.groupId()) && group.groupId() != Placement.METADATA_GROUP) {
+            return need + ", but is outside the managed range; change its members yourself";
+        }
+        if (group.replicas().stream().anyMatch(replica -> replica.role() != MemberRole.VOTER)) {
+            return need + ", but has learners or witnesses; change its members yourself";
+        }
+        List<String> unable = view.hosts().entrySet().stream()
+                .filter(host -> !host.getValue().acceptsReplicas())
+                .map(Map.Entry::getKey)
+                .toList();
+        return need
+                + (group.leader().isEmpty()
+                        ? ", but has no leader"
+                        : ", but these hosts take no replicas now: " + unable);
+    }
+
+    private static String name(ClusterView.Group group) {
+        return group.groupId() == Placement.METADATA_GROUP ? "the metadata group" : "group " + group.groupId();
+    }
+}
