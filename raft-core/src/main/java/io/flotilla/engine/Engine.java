@@ -396,8 +396,9 @@ public final class Engine {
 
     /** How long the oldest pending write has waited for the log store, in milliseconds; 0 while the disk is full. */
     public long commitUnderWayMs() {
-        return TimeUnit.NANOSECONDS.toMillis(
-                Math.max(logWriter.savingForNs(), isStoreFull() ? 0 : context.storeSilence().longestNs()));
+        return TimeUnit.NANOSECONDS.toMillis(Math.max(
+                logWriter.savingForNs(),
+                isStoreFull() ? 0 : context.storeSilence().longestNs()));
     }
 
     /** User code that does not return, in words. */

@@ -19,7 +19,7 @@ import org.agrona.IoUtil;
  * outage and a second recovery. At the end all hosts close.
  */
 public final class FleetSimulation {
-    private static final int TRACE_LINES = 150;
+    private static final int TRACE_LINES = Integer.getInteger("sim.trace", 150);
 
     private final long seed;
     private final Cluster cluster;

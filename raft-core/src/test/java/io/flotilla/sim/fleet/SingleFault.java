@@ -158,7 +158,7 @@ final class SingleFault {
     }
 
     private void requireVictimReported() {
-        boolean serves = probes.stream().noneMatch(probe -> victim.info(probe.group.id) != null);
+        boolean serves = probes.stream().noneMatch(probe -> probe.group.copies.on(victim.id) != null);
         if ((kind == Kind.ISOLATED || kind == Kind.STALLED_DISK) && !serves) {
             HostHealth health = victim.runningNode().health();
             String reason = kind == Kind.ISOLATED ? "not connected" : "stalled";
