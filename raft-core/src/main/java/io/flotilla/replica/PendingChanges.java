@@ -2,9 +2,11 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.request.FeatureRequest;
 import io.flotilla.request.MembershipRequest;
+import io.flotilla.request.Proposal;
 import io.flotilla.request.ReconfigureRequest;
 import io.flotilla.request.Request;
 import java.util.ArrayList;
@@ -41,7 +43,10 @@ final class PendingChanges {
         return calls.isEmpty();
     }
 
-    /** Adds a {@link MembershipRequest}, a {@link FeatureRequest} or a {@link ReconfigureRequest}. */
+    /**
+     * Adds a {@link MembershipRequest}, a {@link FeatureRequest} or a {@link ReconfigureRequest}; or a session's {@link
+     * Proposal} that was not appended because the group seems to have no sessions, and counts against no limit.
+     */
     void add(Request request) {
         if (calls.size() >= MAX_CALLS) {
             services.fail(
@@ -81,8 +86,23 @@ final class PendingChanges {
                 MembershipEntry committed = replica.raft().committedMembership();
                 all.remove();
                 services.settle(() -> read.answer(committed));
+            } else if (current && call.request instanceof Proposal) {
+                all.remove();
+                services.fail(call.request, sessionRefusal());
             }
         }
+    }
+
+    /**
+     * The session was opened before its command was proposed, so after the barrier the log has that entry if it exists.
+     * {@code NoLeader} makes the proposal start again.
+     */
+    private FlotillaException sessionRefusal() {
+        long groupId = replica.key().groupId();
+        return replica.raft().membership().features().supports(GroupFeatures.SESSIONS)
+                ? new FlotillaException.NoLeader(groupId)
+                : new FlotillaException.SessionExpired(
+                        Outcome.UNKNOWN, "group " + groupId + " has no sessions; open a new one");
     }
 
     void onRemoved() {

@@ -253,10 +253,7 @@ final class PendingRequests {
                 services.serve(proposal);
             } else {
                 proposal.release();
-                services.fail(
-                        proposal,
-                        new FlotillaException.SessionExpired(
-                                Outcome.UNKNOWN, "group " + key.groupId() + " has no sessions; open a new one"));
+                changes.add(proposal); // a deposed leader may just have missed the first session
             }
         }
     }

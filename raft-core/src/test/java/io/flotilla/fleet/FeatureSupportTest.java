@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
 import io.flotilla.client.Session;
 import io.flotilla.host.ScriptedPeer;
 import io.flotilla.model.GroupFeatures;
@@ -66,5 +67,22 @@ class FeatureSupportTest {
         Session session = fleet.await(fleet.host(1).openSession(1, TIMEOUT));
 
         assertThat(fleet.await(session.propose(COMMAND, TIMEOUT)).value()).isEqualTo(1);
+    }
+
+    @Test
+    void deposedLeaderThatMissedTheFirstSessionDoesNotReportItAsExpired() {
+        fleet.stage.runFor(500);
+        fleet.mute(1, 3);
+        fleet.stage.setLoss("h2", "h1", 100);
+        var unused = fleet.host(1).transferLeadership(1, 2, TIMEOUT);
+        fleet.until(() -> fleet.host(3).leader(1).replicaId() == 2);
+        Session session = fleet.await(fleet.host(2).openSession(1, TIMEOUT));
+        assertThat(fleet.host(1).leader(1).replicaId()).isEqualTo(1);
+
+        CompletableFuture<ProposalResult> result = fleet.host(1).propose(session.prepare(COMMAND), TIMEOUT);
+        fleet.stage.runFor(100);
+        fleet.stage.heal();
+
+        assertThat(fleet.await(result).value()).isEqualTo(1);
     }
 }
