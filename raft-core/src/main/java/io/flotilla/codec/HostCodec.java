@@ -20,7 +20,8 @@ import org.agrona.DirectBuffer;
  * {@link GroupWanted} {@code i64 groupId}, kind 7 {@link GroupAt} {@code i64 groupId, i64 groupUid, string leaderHost},
  * kind 10 {@link HostMessage.Destroyed} {@code i64 groupId, i64 groupUid}, kind 11 {@link HostMessage.Draining} {@code u8 draining},
  * kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders},
- * kind 13 {@link HostMessage.Pulse} {@code u8 worker, i64 epoch, u8 notice, i64 groupId, i32 timeoutMs}. Written by {@link FrameWriter}.
+ * kind 13 {@link HostMessage.Pulse} {@code u8 worker, i64 epoch, u8 notice, i64 groupId, i32 timeoutMs},
+ * kind 14 {@link HostMessage.PeerFeatures} {@code name hostId, i64 store, i64 opening, i64 features}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -35,6 +36,7 @@ public final class HostCodec {
     private static final int DRAINING = 11;
     private static final int LEADER_COUNT = 12;
     private static final int PULSE = 13;
+    private static final int PEER_FEATURES = 14;
     private static final int PULSE_LENGTH = 2 * Byte.BYTES + 2 * Long.BYTES + Integer.BYTES;
     private static final int ORPHAN_LENGTH = 3 * Long.BYTES;
     private static final int OTHER_GROUP_HEAD = 2 * Long.BYTES + 2;
@@ -89,10 +91,18 @@ public final class HostCodec {
                             body.readBoolean(),
                             body.readLong(),
                             body.readInt()));
+                case PEER_FEATURES -> sink.accept(readPeerFeatures(body));
                 default -> skipped++;
             }
         }
         return skipped;
+    }
+
+    private static HostMessage readPeerFeatures(PayloadReader body) throws BadFrameException {
+        HostMessage report = new HostMessage.PeerFeatures(
+                body.readName(Limits.MAX_NAME_BYTES), body.readLong(), body.readLong(), body.readLong());
+        body.requireEnd();
+        return report;
     }
 
     private static OtherGroup readOtherGroup(PayloadReader body, DirectBuffer buffer, RecordWalker record)
@@ -145,6 +155,10 @@ public final class HostCodec {
         }
         if (message instanceof HostMessage.Pulse) {
             return RecordWalker.HEADER_LENGTH + PULSE_LENGTH;
+        }
+        if (message instanceof HostMessage.PeerFeatures report) {
+            int name = report.hostId().getBytes(StandardCharsets.UTF_8).length;
+            return RecordWalker.HEADER_LENGTH + Short.BYTES + name + 3 * Long.BYTES;
         }
         int body = message instanceof StoreAt ? STORE_POINT_LENGTH : Long.BYTES;
         return RecordWalker.HEADER_LENGTH + (message instanceof Orphan ? ORPHAN_LENGTH : body);
@@ -201,8 +215,20 @@ public final class HostCodec {
             frame.appendLong(pulse.groupId());
             frame.appendInt(pulse.timeoutMs());
         } else {
-            throw new AssertionError("no encoding for message type " + message.getClass());
+            kind = appendMemberReport(frame, message);
         }
         RecordWalker.putHeader(frame.own(), start, length(message), kind);
+    }
+
+    /** Appends the body of a message about the members of groups, and returns its kind. */
+    private static int appendMemberReport(FrameBuffer frame, HostMessage message) {
+        if (message instanceof HostMessage.PeerFeatures report) {
+            frame.appendString(report.hostId(), Limits.MAX_NAME_BYTES);
+            frame.appendLong(report.store());
+            frame.appendLong(report.opening());
+            frame.appendLong(report.features());
+            return PEER_FEATURES;
+        }
+        throw new AssertionError("no encoding for message type " + message.getClass());
     }
 }

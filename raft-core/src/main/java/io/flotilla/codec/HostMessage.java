@@ -56,4 +56,12 @@ public sealed interface HostMessage {
      * @param timeoutMs the silence after which the worker counts as lost
      */
     record Pulse(int worker, long epoch, boolean notice, long groupId, int timeoutMs) implements HostMessage {}
+
+    /**
+     * The feature bits of a third host, as far as the sender knows them.
+     *
+     * @param store the store incarnation in the handshake that announced them; 0 if unknown
+     * @param opening how often that store had been opened then, which orders the reports; 0 if unknown
+     */
+    record PeerFeatures(String hostId, long store, long opening, long features) implements HostMessage {}
 }

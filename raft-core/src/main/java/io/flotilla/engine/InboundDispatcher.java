@@ -113,6 +113,7 @@ final class InboundDispatcher implements TransportListener {
             byte[] record = RecordCodec.encode(new StoredRecord.FeaturesRecord(hostId, remote.features()));
             engine.saveRecord(new RecordWrite(RecordKeys.featuresKey(hostId), record), () -> {});
         }
+        save(engine.pins().reports().onHandshake(remote));
         engine.pins().met(hostId, remote.storeIncarnation(), remote.features());
         engine.pin(hostId, remote.storeIncarnation());
         engine.onMet(remote);
@@ -120,6 +121,12 @@ final class InboundDispatcher implements TransportListener {
             engine.reportAll(new WorkerEvent.AnswersLost(hostId));
         }
         return hostId.intern(); // compared for every message with the names of members, which are interned too
+    }
+
+    private void save(@Nullable RecordWrite write) {
+        if (write != null) {
+            engine.saveRecord(write, () -> {});
+        }
     }
 
     private void judge(Handshake remote, @Nullable String expectedHostId, @Nullable String certifiedHostId)
@@ -268,6 +275,11 @@ final class InboundDispatcher implements TransportListener {
                     .onLeaderCount(from, count.leaders(), engine.clock().nanoTime());
         } else if (message instanceof HostMessage.Pulse pulse) {
             engine.reportAll(new WorkerEvent.Pulsed(pulse, from));
+        } else if (message instanceof HostMessage.PeerFeatures report) {
+            save(
+                    engine.pins().isOwn(report.hostId())
+                            ? null
+                            : engine.pins().reports().onReport(report));
         } else if (message instanceof HostMessage.GroupAt at) {
             engine.worker(engine.workerOf(at.groupId())).report(new WorkerEvent.Located(at, from));
         }

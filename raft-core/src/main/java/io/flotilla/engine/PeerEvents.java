@@ -7,11 +7,15 @@ import io.flotilla.engine.routing.RemoteGroupRouter;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Replica;
+import io.flotilla.spi.Transport;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Passes connection changes and the messages of other hosts to the parts of a step worker. Owned by that worker. */
 record PeerEvents(
         int worker,
         PeerIncarnations peers,
+        Transport transport,
         Outbound outbound,
         RemoteGroupRouter router,
         RemovalProbe probe,
@@ -43,6 +47,21 @@ record PeerEvents(
         }
     }
 
+    /** Repeats the features of the hosts that are down, which cannot announce them. Called about once a second. */
+    void reportAbsentHosts() {
+        Map<String, Transport.ConnectionInfo> connections = new TreeMap<>(transport.connections());
+        for (HostMessage.PeerFeatures report : peers.reports().all()) {
+            Transport.ConnectionInfo own = connections.get(report.hostId());
+            if (own != null && !own.connected()) {
+                connections.forEach((host, connection) -> {
+                    if (connection.connected()) {
+                        outbound.send(host, report);
+                    }
+                });
+            }
+        }
+    }
+
     /** A caller on another host waits for the group, so its election goes first. */
     private void wakeIfQueued(long groupId) {
         Replica replica = parts.groups().find(groupId);
@@ -70,6 +89,9 @@ record PeerEvents(
         Long pin = peers.durablePin(host);
         if (pin != null && worker == 0) {
             outbound.send(host, new HostMessage.Pinned(pin));
+            peers.reports().all().stream()
+                    .filter(report -> !report.hostId().equals(host))
+                    .forEach(report -> outbound.send(host, report));
         }
     }
 }

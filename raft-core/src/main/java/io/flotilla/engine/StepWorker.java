@@ -168,7 +168,8 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 new Hibernation(config, number, context.random().nextLong(), groups, timers, outbound, context.pins());
         groups.setPolicy(hibernation);
         this.frames = new FrameDelivery(groups, forwarding, lifecycle, downloads, deletion, others, hibernation);
-        this.peerEvents = new PeerEvents(number, context.pins(), outbound, elsewhere, orphans, frames);
+        this.peerEvents =
+                new PeerEvents(number, context.pins(), context.transport(), outbound, elsewhere, orphans, frames);
         this.records = new RecordWrites(writes, services);
         this.compaction = new Compaction(groups, timers, context.pins());
     }
@@ -499,6 +500,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         context.transfers().watch(timers.nowNs());
         if (number == 0) {
             context.hostNews().accept(outbound);
+            peerEvents.reportAbsentHosts();
         }
         orphans.lookAround(timers.nowNs());
         saves.onRoom();

@@ -268,7 +268,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public long featuresOf(String hostId) {
-        return context.pins().featuresOf(hostId);
+        return context.pins().reportedFeaturesOf(hostId);
     }
 
     @Override

@@ -88,6 +88,7 @@ class FeatureFormatsTest {
                 host("Draining", new HostMessage.Draining(true)),
                 host("LeaderCount", new HostMessage.LeaderCount(258)),
                 host("Pulse", new HostMessage.Pulse(2, 5, true, GROUP, 1000)),
+                host("PeerFeatures", new HostMessage.PeerFeatures("b", UID, 3, 0xf35)),
                 request("Sleep", new HostRequest.Sleep(1, GROUP, UID, HostRequest.Sleep.Step.ACCEPT, 2, 3, 4), 0),
                 request("Reconfigure", new HostRequest.Reconfigure(0, GROUP, UID, 0, target, 5), 0),
                 request(

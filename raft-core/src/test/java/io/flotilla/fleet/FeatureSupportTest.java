@@ -17,6 +17,7 @@ import io.flotilla.model.Member;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.spi.TransportException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -84,5 +85,24 @@ class FeatureSupportTest {
         fleet.stage.heal();
 
         assertThat(fleet.await(result).value()).isEqualTo(1);
+    }
+
+    @Test
+    void leaderThatNeverMetAMemberKnowsItsSupportFromPeersEvenAfterTheyAreGone() {
+        fleet.crash(3);
+        fleet.start(5);
+        fleet.crash(4);
+        fleet.stage.wipe("h4");
+        fleet.start(4);
+        Map<String, MemberSpec> target =
+                Map.of("h3", MemberSpec.voter(""), "h4", MemberSpec.voter(""), "h5", MemberSpec.voter(""));
+        fleet.stage.runFor(2_000);
+        fleet.await(fleet.host(1).reconfigure(1, target, TIMEOUT));
+        fleet.stage.runFor(2_000);
+        List.of(1, 2, 4, 5).forEach(fleet::crash);
+        List.of(4, 5).forEach(fleet::start);
+
+        Session session = fleet.await(fleet.host(5).openSession(1, TIMEOUT));
+        assertThat(fleet.await(session.propose(COMMAND, TIMEOUT)).value()).isEqualTo(1);
     }
 }

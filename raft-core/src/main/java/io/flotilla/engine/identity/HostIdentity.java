@@ -126,6 +126,7 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
                 pins.restoreFeatures(peer.hostId(), peer.features());
             }
         }
+        pins.restore(records);
         return pins;
     }
 }

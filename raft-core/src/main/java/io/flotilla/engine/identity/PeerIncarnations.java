@@ -38,6 +38,7 @@ public final class PeerIncarnations {
     private final Set<String> knownBy = new TreeSet<>();
 
     private final PeerLoads loads = new PeerLoads();
+    private final FeatureReports reports = new FeatureReports();
 
     private volatile boolean allAreNew = true;
 
@@ -113,6 +114,21 @@ public final class PeerIncarnations {
     /** The feature bits that a host is known to support; 0 if it has never connected. */
     public synchronized long featuresOf(String hostId) {
         return isOwn(hostId) ? GroupFeatures.known() : featuresByHost.getOrDefault(hostId, 0L);
+    }
+
+    /** As {@link #featuresOf}, but also from what peers have reported about the host. */
+    public long reportedFeaturesOf(String hostId) {
+        return isOwn(hostId) ? GroupFeatures.known() : reports.featuresOf(hostId);
+    }
+
+    public FeatureReports reports() {
+        return reports;
+    }
+
+    /** Loads the rest of what was known before a restart. Call after the pins and features are restored. */
+    synchronized void restore(SortedMap<String, byte[]> records) {
+        SeenStores seen = new SeenStores(records);
+        reports.restore(records, featuresByHost, seen);
     }
 
     synchronized void restoreFeatures(String hostId, long features) {

@@ -1,0 +1,81 @@
+package io.flotilla.engine.identity;
+
+import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostMessage.PeerFeatures;
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord.FeaturesRecord;
+import io.flotilla.model.StorePoint;
+import io.flotilla.spi.WriteBatch.RecordWrite;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The newest known feature bits of each host, from its own handshake or from a peer's report. A leader needs them for a
+ * member that is down, and that it has never met or not since an upgrade. Thread safe.
+ *
+ * <p>Safety: every report goes back to a handshake of that host, and names the opening of the store in which it was
+ * made. It replaces only the knowledge of an earlier opening, so an old report cannot hide a downgrade that this host
+ * has seen.
+ */
+public final class FeatureReports {
+    private static final String PREFIX = "reported-features/";
+
+    private final Map<String, PeerFeatures> byHost = new TreeMap<>();
+    /** The hosts whose entry comes from a report, and so has a record of its own. */
+    private final Set<String> reported = new TreeSet<>();
+
+    /** Loads the persisted reports, which are newer than the persisted handshakes. */
+    synchronized void restore(Map<String, byte[]> records, Map<String, Long> handshakes, SeenStores seen) {
+        Map<String, Long> features = new TreeMap<>(handshakes);
+        records.forEach((key, bytes) -> {
+            if (key.startsWith(PREFIX)) {
+                FeaturesRecord report = HostIdentity.decode(key, bytes, FeaturesRecord.class);
+                features.put(report.hostId(), report.features());
+                reported.add(report.hostId());
+            }
+        });
+        features.forEach((host, bits) -> put(host, seen.seen(host), bits));
+    }
+
+    /** Notes a host's own word. Returns the write that deletes an earlier report, or null if there is none. */
+    public synchronized @Nullable RecordWrite onHandshake(Handshake remote) {
+        put(remote.hostId(), remote.store(), remote.features());
+        return reported.remove(remote.hostId()) ? new RecordWrite(PREFIX + remote.hostId(), null) : null;
+    }
+
+    /** Notes a peer's report if it is newer. Returns the write that persists it, or null if no bit has changed. */
+    public synchronized @Nullable RecordWrite onReport(PeerFeatures report) {
+        PeerFeatures known = byHost.get(report.hostId());
+        boolean newer = known == null
+                || ((known.store() == 0 || known.store() == report.store()) && report.opening() > known.opening());
+        if (!newer) {
+            return null;
+        }
+        byHost.put(report.hostId(), report);
+        if (known != null && known.features() == report.features()) {
+            return null;
+        }
+        reported.add(report.hostId());
+        return new RecordWrite(
+                PREFIX + report.hostId(), RecordCodec.encode(new FeaturesRecord(report.hostId(), report.features())));
+    }
+
+    /** The feature bits of a host; 0 if nothing is known about it. */
+    synchronized long featuresOf(String hostId) {
+        PeerFeatures known = byHost.get(hostId);
+        return known == null ? 0 : known.features();
+    }
+
+    /** What this host knows, in host id order. */
+    public synchronized List<PeerFeatures> all() {
+        return List.copyOf(byHost.values());
+    }
+
+    private void put(String hostId, StorePoint point, long features) {
+        byHost.put(hostId, new PeerFeatures(hostId, point.store(), point.opening(), features));
+    }
+}
