@@ -442,11 +442,13 @@
       </properties>
     </profile>
     <profile>
-      <!-- Runs only the tests tagged "long", which other runs leave out. -->
+      <!-- Runs only the tests tagged "long", which other runs leave out. Tag a test that takes about ten seconds or more,
+           with org.junit.jupiter.api.Tag, or with net.jqwik.api.Tag if it is a jqwik property. -->
       <id>long</id>
       <properties>
         <groups>long</groups>
         <excludedGroups/>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
     </profile>
     <profile>

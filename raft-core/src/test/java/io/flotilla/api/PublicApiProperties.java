@@ -13,6 +13,7 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.lifecycle.PerProperty;
 import net.jqwik.api.state.ActionChain;
@@ -20,6 +21,7 @@ import net.jqwik.api.state.ActionChainArbitrary;
 import org.jspecify.annotations.Nullable;
 
 /** Random sequences of {@code NodeHost} calls and faults must agree with a model of data and membership. */
+@Tag("long")
 class PublicApiProperties {
     private static final int STEPS = 71;
 

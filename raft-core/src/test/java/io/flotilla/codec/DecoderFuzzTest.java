@@ -20,12 +20,14 @@ import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.zip.CRC32C;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Whatever the bytes, a decoder answers with a value that encodes to them again, or with its one exception, and allocates no more than its input is worth. Checksums are made right
  * first: they are no protection against somebody who can compute them. In the build the stored inputs are tried; {@code JAZZER_FUZZ=1 mvn … -Dtest=DecoderFuzzTest#messages
  * verify} searches for new ones.
  */
+@Tag("long")
 class DecoderFuzzTest {
     /** A message of a group is about four times as large on the heap as on the wire; a block is copied once. */
     private static final int FACTOR = 16;

@@ -19,6 +19,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -101,6 +102,7 @@ class StepWorkerEndTest {
     }
 
     @Test
+    @Tag("long")
     void requestsBesideAStopAreAnswered() throws Exception {
         race((worker, running, cause) -> {
             assertThat(running.stop(30_000)).isTrue();

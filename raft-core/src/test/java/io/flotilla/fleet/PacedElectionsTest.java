@@ -12,9 +12,11 @@ import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A restart of more groups than may hold elections at once, on h1 to h3 with one step worker each. */
+@Tag("long")
 class PacedElectionsTest {
     private static final int GROUPS = 4_500;
 

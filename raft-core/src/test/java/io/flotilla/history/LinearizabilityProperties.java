@@ -10,8 +10,10 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /** The checker against its dumb twin, and against registers that really behave. jqwik prints the seed that fails. */
+@Tag("long")
 class LinearizabilityProperties {
     private static final List<Function> ALL = List.of(Function.values());
     private static final long MOST_EXPLORED = 20_000;

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How much the checker has to look at: 1,000 operations on one key by 50 processes, ten outcomes unknown. */
+@Tag("long")
 class LinearizabilityWorkTest {
     /** The costliest shape below takes less than a second for so many. */
     private static final long MOST_EXPLORED = 700_000;

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Machines whose updates take half a minute, in which everything else goes on. */
@@ -111,6 +112,7 @@ class BusyMachineTest {
 
     /** More machines than there are threads for user code, and threads that may take their places. */
     @Test
+    @Tag("long")
     void aHostWhoseMachinesAreAllBusyKeepsItsLeaderships() {
         int groups = 12;
         SimGroups sim = led(82, groups, now -> now.cluster.runFor(BUSY_SECONDS * 1_000));

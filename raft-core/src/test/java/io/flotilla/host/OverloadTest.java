@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -149,6 +150,7 @@ class OverloadTest {
     }
 
     @Test
+    @Tag("long")
     void aGroupServesAllAgainWhenAnOverloadAndAPartitionAreOver() {
         SimGroups sim = new SimGroups(83, 1, engine(true));
         sim.startAll();

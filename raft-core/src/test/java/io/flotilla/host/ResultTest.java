@@ -11,6 +11,7 @@ import io.flotilla.testkit.NoSnapshots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every caller gets the result of the very entry that is its own, and a limit counts only what is under way. */
@@ -69,6 +70,7 @@ class ResultTest {
     }
 
     @Test
+    @Tag("long")
     void whatWasRefusedDoesNotCountAgainstTheLimit() {
         SimGroups sim = SimGroups.ready(92, 1);
         long leader = sim.leaderOf(1, 1);

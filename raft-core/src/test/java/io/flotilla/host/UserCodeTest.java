@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -136,6 +137,7 @@ class UserCodeTest {
     }
 
     @Test
+    @Tag("long")
     void aHostClosesAlthoughAStateMachineHangsAndTellsItsCallers() {
         HangingMachine hangs = new HangingMachine();
         HangingMachine lookups = new HangingMachine();

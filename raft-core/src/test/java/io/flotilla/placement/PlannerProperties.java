@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 
 /** Carries out random subsets of the planner's moves on a model cluster. */
 class PlannerProperties {
@@ -73,6 +74,7 @@ class PlannerProperties {
     }
 
     @Example
+    @Tag("long")
     void growsToAThousandHostsWithAHundredThousandGroups() {
         Random random = new Random(1);
         Map<String, PlacementConfig.Host> hosts = new TreeMap<>();

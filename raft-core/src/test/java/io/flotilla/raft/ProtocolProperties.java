@@ -7,12 +7,14 @@ import io.flotilla.sim.run.Replay;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 
 /**
  * The protocol under an adversary: every seed is one group's life of thousands of steps, five million in all (14 s on one core). A seed that fails is told with the
  * command that runs it again.
  */
+@Tag("long")
 class ProtocolProperties {
     private static final int STEPS = 5_000;
 

@@ -5,10 +5,12 @@ import org.jetbrains.kotlinx.lincheck.annotations.Operation;
 import org.jetbrains.kotlinx.lincheck.annotations.Param;
 import org.jetbrains.kotlinx.lincheck.paramgen.IntGen;
 import org.jetbrains.kotlinx.lincheck.strategy.managed.modelchecking.ModelCheckingOptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever threads do to a budget at once looks as if they had done it one after another: above all, who is refused would have been refused alone too. */
 @Param(name = "bytes", gen = IntGen.class, conf = "1:6")
+@Tag("long")
 public class MemoryBudgetLincheckTest {
     private final MemoryBudget budget = new MemoryBudget(8);
 

@@ -6,11 +6,13 @@ import org.jetbrains.kotlinx.lincheck.annotations.Param;
 import org.jetbrains.kotlinx.lincheck.paramgen.IntGen;
 import org.jetbrains.kotlinx.lincheck.paramgen.ThreadIdGen;
 import org.jetbrains.kotlinx.lincheck.strategy.stress.StressOptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever threads do to a limit at once looks as if they had done it one after another: who is refused would have been refused alone too. */
 @Param(name = "bytes", gen = IntGen.class, conf = "1:6")
 @Param(name = "thread", gen = ThreadIdGen.class)
+@Tag("long")
 public class ProposalLimitLincheckTest {
     private static final int MOST_THREADS = 16;
 

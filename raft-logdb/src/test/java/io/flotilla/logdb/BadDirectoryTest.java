@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -134,6 +135,7 @@ class BadDirectoryTest {
 
     /** A refusal in this process takes nothing from the store that is open in it: not the lock that keeps others away. */
     @Test
+    @Tag("long")
     void aStoreThatWasRefusedInThisProcessIsStillRefusedToOthers() throws Exception {
         try (LogDb db = open()) {
             refused(Reason.UNUSABLE, "in use");

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * what the disk can hold then, with pages that were not flushed missing, torn or garbage. Each image is opened. A life begins where an earlier one ended: by a
  * power failure, by being killed, or because a meta page could not be written.
  */
+@Tag("long")
 class CrashImagesTest {
     private static final int LIVES = Integer.getInteger("flotilla.logdb.crashLives", 4);
     private static final int BATCHES = 100;

@@ -11,10 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A process that is killed while it saves, again and again on the same store. */
+@Tag("long")
 class CrashTest {
     private static final int KILLS = Integer.getInteger("flotilla.logdb.kills", 5);
 

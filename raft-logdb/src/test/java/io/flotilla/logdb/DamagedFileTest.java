@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * LMDB believes its pages, and ends the process over some that cannot be. A damaged store is read as it was, refused in words, or not at all: never as
  * something else.
  */
+@Tag("long")
 class DamagedFileTest {
     private static final int PAGE_BYTES = 4096;
     private static final int PAGES = 10;

@@ -13,10 +13,12 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a process that saves asks of the kernel, seen by strace; and what it does when the kernel says that a flush failed. */
+@Tag("long")
 class FlushTraceTest {
     private static final int BATCHES = 60;
     /** After how many commits a store has commit files. */

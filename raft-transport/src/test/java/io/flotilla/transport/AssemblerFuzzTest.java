@@ -13,8 +13,10 @@ import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.ByteOrder;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 
 /** Whatever bytes come, in whatever pieces: frames, or {@link BadFrameException}; memory is bounded by what came, and given back. */
+@Tag("long")
 class AssemblerFuzzTest {
     private static final int SMALLEST_BUFFER = 1024;
 

@@ -12,6 +12,7 @@ import org.jetbrains.kotlinx.lincheck.annotations.Param;
 import org.jetbrains.kotlinx.lincheck.paramgen.BooleanGen;
 import org.jetbrains.kotlinx.lincheck.paramgen.IntGen;
 import org.jetbrains.kotlinx.lincheck.strategy.stress.StressOptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
  */
 @Param(name = "letter", gen = IntGen.class, conf = "0:25")
 @Param(name = "control", gen = BooleanGen.class)
+@Tag("long")
 public class OutboxLincheckTest {
     private static final int FRAME_BYTES = 4;
     /** Room for two frames of data; control has its reserve. */

@@ -35,10 +35,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Opens the data of four library hosts of a30804b1, with sessions, a lease, a witness, destroyed groups and placement. */
+@Tag("long")
 class ReleasedFleetDataTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long TOTAL = 1111;

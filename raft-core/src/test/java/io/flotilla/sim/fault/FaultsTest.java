@@ -15,9 +15,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /** Each kind of fault by itself, again and again: it happens, it changes what happens, and the system bears it. */
+@Tag("long")
 class FaultsTest {
     private static final long EVENTS = 6_000;
     private static final int COUNT = 40;

@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code DETERMINISM}: the same scenario is the same run: in one process, in another, and on another JDK. */
+@Tag("long")
 class DeterminismTest {
     private static final long EVENTS = 5_000;
     private static final long SEEDS = 10;

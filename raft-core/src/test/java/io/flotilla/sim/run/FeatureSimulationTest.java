@@ -17,9 +17,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Sessions, leases and witnesses under all faults, from the same seeds in every build. */
+@Tag("long")
 class FeatureSimulationTest {
     private static final long SEEDS = Long.getLong("sim.features", 40);
     private static final long EVENTS = Long.getLong("sim.events", 20_000);

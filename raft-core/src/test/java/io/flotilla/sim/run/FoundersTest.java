@@ -16,12 +16,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Hosts are wiped, cut off and started again while their groups are being founded. A founder takes part only when all the others have noted its store, so that one which
  * comes back with another is known (G19): nobody who has promised something and forgotten it may speak again.
  */
+@Tag("long")
 class FoundersTest {
     private static final long SEEDS = Long.getLong("sim.founders", 300);
     private static final long EVENTS = 1_500;

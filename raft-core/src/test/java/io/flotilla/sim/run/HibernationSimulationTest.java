@@ -13,9 +13,11 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 import io.flotilla.sim.work.Operation;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** All faults, with clients so slow that groups fall asleep between requests. */
+@Tag("long")
 class HibernationSimulationTest {
     private static final long SEEDS = Long.getLong("sim.hibernation", 30);
     private static final long EVENTS = 20_000;

@@ -16,12 +16,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Machines on disks whose process is killed, and whose host then loses power: what the process read after the kill was never flushed and is gone. Whoever believed it
  * forgot the log too early.
  */
+@Tag("long")
 class KilledThenPowerlessTest {
     private static final long SEEDS = Long.getLong("sim.killed", 30);
     private static final long EVENTS = 10_000;

@@ -6,9 +6,11 @@ import io.flotilla.sim.Campaign;
 import io.flotilla.sim.Scenario;
 import io.flotilla.sim.Seeds;
 import io.flotilla.sim.Setup;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The per-build campaign: whole hosts under everything that can go wrong, from the same seeds each time. */
+@Tag("long")
 class SimulationTest {
     private static final long SEEDS = Long.getLong("sim.seeds", 120);
     private static final long EVENTS = Long.getLong("sim.events", 20_000);

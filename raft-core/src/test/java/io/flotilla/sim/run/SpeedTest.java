@@ -9,9 +9,11 @@ import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.Simulation;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How fast simulations are, with all invariants on: printed in every build, asserted in none, because machines differ. */
+@Tag("long")
 class SpeedTest {
     private static final Shape DEFAULTS = Shape.plain()
             .with(Setting.ELECTION_MS, 1000)

@@ -13,9 +13,11 @@ import net.jqwik.api.AfterFailureMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /** Whole hosts, from seeds and shapes that nobody chose: each build sees others. */
+@Tag("long")
 class WholeHostProperties {
     private static final long EVENTS = 3_000;
 

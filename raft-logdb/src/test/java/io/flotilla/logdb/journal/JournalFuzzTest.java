@@ -17,6 +17,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * <p>{@link #dump} begins from whole stores: its stored inputs are the golden one and such as differ from it in a field, so that the build tries
  * every type of record and what is behind it. {@link #store} makes stores up.
  */
+@Tag("long")
 class JournalFuzzTest {
     /** A value is copied once when its head is read, and once more with its blocks. */
     private static final int FACTOR = 64;

@@ -10,12 +10,14 @@ import io.flotilla.sim.Seeds;
 import io.flotilla.sim.Setup;
 import io.flotilla.sim.Simulation;
 import io.flotilla.sim.run.Replay;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The whole system in one thread, with the journal that ships in the place of the model log store. Longer: {@code -Dsim.seeds=N}, from {@code -Dsim.first} on; one
  * seed or file again: {@code -Dsim.seed=N}, {@code -Dsim.scenario=FILE}.
  */
+@Tag("long")
 class JournalSimulationTest {
     private static final long SEEDS = Long.getLong("sim.seeds", 60);
     private static final long FIRST = Long.getLong("sim.first", 1);

@@ -12,11 +12,13 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /**
  * A store with commit files against its dumb twin, under the same histories as {@code JournalProperties}. What is taken in is under way for some saves, and a
  * process may end before.
  */
+@Tag("long")
 class CommitFileProperties {
     private static final int BATCHES = 150;
 

@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The whole run with small numbers and log stores in memory: the figures mean nothing here, but all of them must be there. */
+@Tag("long")
 final class SnapshotRunTest {
     private final Map<Path, InMemoryDisk> disks = new ConcurrentHashMap<>();
 

@@ -21,10 +21,12 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import javax.management.ObjectName;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A destroyed group leaves no file, and at most 1 KB of heap and of log store on each host. */
+@Tag("long")
 class GroupChurnTest {
     /** A multiple of {@link #BATCH}. Run with {@code -Dchurn.groups=2000} for a longer measurement. */
     private static final int GROUPS = Integer.getInteger("churn.groups", 1000);

@@ -18,6 +18,7 @@ import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.agrona.DirectBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DirectBufferProxy;
@@ -25,6 +26,7 @@ import org.lmdbjava.Env;
 import org.lmdbjava.Txn;
 
 /** The commands, as an operator uses them. */
+@Tag("long")
 class CommandLineTest extends NodesTestBase {
     @Test
     void keysAndAdministration() throws IOException {

@@ -24,10 +24,12 @@ import java.util.concurrent.FutureTask;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whole nodes in this process: hosts join a deployment, leave it, and come back without their disk. */
+@Tag("long")
 class MembersTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -14,9 +14,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Seeds, placement and the configuration, with whole nodes. */
+@Tag("long")
 class ScaleOutTest extends NodesTestBase {
     private void awaitReplicas(int asked, Integer... counts) {
         TestNodes.await(() -> {

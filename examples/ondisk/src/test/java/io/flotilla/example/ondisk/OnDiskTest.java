@@ -26,10 +26,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three whole nodes, asked over HTTP. */
+@Tag("long")
 class OnDiskTest {
     private static final List<Long> GROUPS = List.of(14_000L, 14_100L, 14_200L);
     private static final String ADA =

@@ -7,8 +7,10 @@ import io.flotilla.testkit.AllocationMeter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /** Whatever a settings file holds: a configuration, or a list of what is wrong with it, and memory in proportion to the file. */
+@Tag("long")
 class ConfigFuzzTest {
     /** A member of three bytes costs problems in words and an exception with its trace, about 2,000 times as much. */
     private static final int FACTOR = 4096;

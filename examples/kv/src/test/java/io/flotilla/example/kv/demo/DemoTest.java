@@ -18,10 +18,12 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes, a SIGKILL, a restart; and that the demo notices when something is missing. */
+@Tag("long")
 class DemoTest {
     @TempDir
     Path directory;

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What the kernel sees of two kv nodes: every write that a client saw acknowledged had been written to the log of <em>both</em> nodes, and
  * been flushed there, before its answer came. Two nodes, because then each acknowledgement needs the promise of the follower too.
  */
+@Tag("long")
 class FsyncTraceTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int WRITES = 40;

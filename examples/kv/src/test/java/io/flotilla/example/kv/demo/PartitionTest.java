@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The whole stack: three nodes as processes, real logs, real sockets, and a proxy on each of the six links between them. Clients write all
  * the time; whatever happens, what was acknowledged is there in the end.
  */
+@Tag("long")
 class PartitionTest {
     private static final int NODES = 3;
     private static final int GROUPS = 4;

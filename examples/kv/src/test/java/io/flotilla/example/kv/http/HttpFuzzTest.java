@@ -15,8 +15,10 @@ import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.flow.FlowControlHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 
 /** Whatever a client sends, in whatever pieces: every answer is HTTP, nothing escapes the connection, and memory is in proportion to what came. */
+@Tag("long")
 class HttpFuzzTest {
     /** A byte may come alone, and Netty's watch for leaks, in tests at its most thorough, keeps a stack trace of each touch of a buffer. */
     private static final int FACTOR = 32 * 1024;

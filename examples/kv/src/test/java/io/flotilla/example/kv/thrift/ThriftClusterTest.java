@@ -19,10 +19,12 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes as processes, and stock Thrift clients in Java and Python: one store, whichever way and whichever node is asked. */
+@Tag("long")
 class ThriftClusterTest {
     private static final int NODES = 3;
     private static final int PATIENCE_SECONDS = 90;
