@@ -25,11 +25,6 @@ public final class Link {
         cutUntilNs = Math.max(cutUntilNs, untilNs);
     }
 
-    /** Ends a cut now. */
-    public void endCut() {
-        cutUntilNs = 0;
-    }
-
     /** Frames arrive late and all together. */
     public void clog(long untilNs) {
         clogUntilNs = Math.max(clogUntilNs, untilNs);

@@ -38,8 +38,7 @@ enum Action {
     DECLINE,
     CUT_LINK,
     ISOLATE,
-    HOLD_DATA,
-    PARTITION_GROUP;
+    HOLD_DATA;
 
     static final Set<Action> PLACEMENT = EnumSet.range(JOIN, MOVE_LIMITS);
 }

@@ -124,6 +124,7 @@ final class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainSt
         group.history.requireKnown(restored, host + " restores");
         state = restored;
         cluster.reach("snapshot restored");
+        cluster.onRestored.accept(group, host);
     }
 
     @Override

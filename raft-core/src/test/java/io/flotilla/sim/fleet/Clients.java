@@ -74,6 +74,11 @@ final class Clients {
                 },
                 failure -> {
                     group.history.onFailed(commandId, failure);
+                    // The load is far below every limit.
+                    cluster.require(
+                            !(failure instanceof FlotillaException.Busy),
+                            Invariant.BOUNDED,
+                            () -> host + " refuses a proposal: " + failure.getMessage());
                     then.accept(failure);
                 });
     }

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +45,10 @@ final class Cluster {
     final SortedMap<String, Long> reached = new TreeMap<>();
 
     /** Called when a replica has stored a membership. */
-    Consumer<GroupModel> onMembershipSaved = group -> {};
+    BiConsumer<GroupModel, FleetHost> onMembershipSaved = (group, host) -> {};
+
+    /** Called at the end of a restore, on the thread that runs it. */
+    BiConsumer<GroupModel, FleetHost> onRestored = (group, host) -> {};
 
     Cluster(long seed) {
         numbers = new SeededNumbers(seed ^ 0xF1EE_7000L);
@@ -99,7 +102,9 @@ final class Cluster {
     /** The leader's host, or any host if the group has no leader. */
     FleetHost leaderOrAny(GroupModel group) {
         GroupInfo leader = leaderInfo(group);
-        return leader == null ? pick(hosts) : host(leader.leader().hostId());
+        return leader == null || leader.leader().hostId().isEmpty()
+                ? pick(hosts)
+                : host(leader.leader().hostId());
     }
 
     /** The newest placement configuration that a running host knows. */

@@ -65,6 +65,16 @@ final class Copies {
                 .orElse(null);
     }
 
+    boolean isJointOn(String hostId) {
+        Copy copy = on(hostId);
+        return copy != null
+                && !copy.memberships.isEmpty()
+                && copy.memberships
+                        .get(copy.memberships.size() - 1)
+                        .membership()
+                        .isJoint();
+    }
+
     boolean wasEverOn(String hostId) {
         return all.stream().anyMatch(copy -> copy.hostId.equals(hostId));
     }

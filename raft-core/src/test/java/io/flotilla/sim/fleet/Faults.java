@@ -17,9 +17,9 @@ final class Faults {
 
     /** A duration from a fraction of an election timeout to long enough for hibernation and replacement. */
     long drawMs() {
-        return cluster.numbers.chance(60)
+        return cluster.numbers.chance(cluster.settings.theme() == Theme.IDLE ? 20 : 60)
                 ? cluster.settings.electionMs() * (2 + cluster.numbers.below(30)) / 10
-                : 3000 + cluster.numbers.below(15_000);
+                : 3000 + cluster.numbers.below(cluster.settings.theme() == Theme.IDLE ? 60_000 : 15_000);
     }
 
     void crash(FleetHost host) {
@@ -102,28 +102,26 @@ final class Faults {
         }
     }
 
-    /** A fault at a group's leader. It replaces the current cuts, so that a series of them moves the quorum around. */
-    void partitionGroup(GroupModel group, long ms) {
-        FleetHost leader = cluster.leaderOrAny(group);
-        cluster.log("heal all cuts");
-        cluster.hosts.forEach(
-                from -> cluster.hosts.forEach(to -> cluster.link(from, to).endCut()));
-        if (cluster.numbers.chance(50)) {
-            isolate(leader, ms);
-        } else {
-            cut(leader, otherMember(group, leader), ms);
-        }
-    }
-
     /** A fault that hits a group in the middle of an operation. */
     void interrupt(GroupModel group) {
         FleetHost leader = cluster.leaderOrAny(group);
         switch ((int) cluster.numbers.below(6)) {
             case 0 -> crash(leader);
             case 1 -> isolate(leader, drawMs());
-            case 2 -> holdData(otherMember(group, leader), drawMs());
+            case 2, 4 -> holdData(otherMember(group, leader), drawMs());
             case 3 -> close(cluster.pick(cluster.hosts));
             default -> cut(leader, otherMember(group, leader), drawMs());
+        }
+    }
+
+    /** A follower that has just stored an entry acknowledges it, and then misses the next steps of its leader. */
+    void detachAfterAcknowledgement(GroupModel group, FleetHost follower) {
+        FleetHost leader = cluster.leaderOrAny(group);
+        long ms = cluster.settings.longestElectionMs() * (5 + cluster.numbers.below(40)) / 10;
+        cluster.log("detach " + follower + " from " + leader + " for " + ms + " ms");
+        cluster.link(leader, follower).holdData(cluster.deadlineNs(ms));
+        if (cluster.numbers.chance(70)) {
+            cluster.link(leader, follower).blackHole(cluster.deadlineNs(ms / cluster.numbers.pick(1, 5, 20)));
         }
     }
 

@@ -31,8 +31,9 @@ record FleetSettings(
         int electionMs = (int) numbers.pick(300, 500, 1000);
         int groups = (int)
                 switch (theme) {
-                    case LEASES, MEMBERSHIP -> numbers.pick(1, 1, 2);
-                    case IDLE -> numbers.pick(8, 16, 24);
+                    case LEASES -> 1;
+                    case MEMBERSHIP -> numbers.pick(1, 1, 2);
+                    case IDLE -> numbers.pick(8, 24, 60);
                     case GENERAL, PLACEMENT, LIFE_CYCLE -> numbers.pick(1, 3, 6, 9);
                 };
         boolean placement = switch (theme) {
@@ -41,7 +42,7 @@ record FleetSettings(
             case GENERAL, LIFE_CYCLE, IDLE -> numbers.chance(40);
         };
         Shape shape = Shape.plain()
-                .with(Setting.HOSTS, theme == Theme.LEASES ? numbers.pick(3, 3, 5) : numbers.pick(3, 4, 4, 5, 6))
+                .with(Setting.HOSTS, theme == Theme.LEASES ? 3 : numbers.pick(3, 4, 4, 5, 6))
                 .with(Setting.TCP, numbers.pick(0, 1))
                 .with(Setting.CPU_US, numbers.pick(10, 300, 3000))
                 .with(Setting.DISK_US, numbers.pick(50, 1000, 5000))
@@ -71,7 +72,7 @@ record FleetSettings(
                         numbers.chance(30),
                         Math.min(100, electionMs / 5),
                         Limits.MAX_FRAME_BYTES,
-                        (int) numbers.pick(1, 4, 256),
+                        (int) numbers.pick(1, 1, 4, 256),
                         (int) numbers.pick(0, 200, 1 << 20),
                         EngineConfig.DEFAULT.stuckAfterMs(),
                         EngineConfig.DEFAULT.maxBytesInMemory(),

@@ -64,7 +64,9 @@ public final class FleetSimulation {
             placement.bootstrap();
         }
         Generator generator = new Generator(cluster, clients, groups, placement, new Faults(cluster, calls));
-        generator.run(cluster.numbers.pick(10_000, 30_000, 60_000));
+        Theme theme = cluster.settings.theme();
+        generator.run(
+                theme == Theme.LEASES || theme == Theme.IDLE ? 60_000 : cluster.numbers.pick(10_000, 30_000, 60_000));
         Recovery recovery = new Recovery(cluster, calls, clients);
         if (!recovery.run()) {
             cluster.reach("unrecoverable group");

@@ -25,7 +25,7 @@ final class Generator {
         this.placement = placement;
         this.faults = faults;
         List<Action> frequent = cluster.settings.theme().frequent;
-        long keepPercent = frequent.isEmpty() ? 30 + cluster.numbers.below(70) : cluster.numbers.below(50);
+        long keepPercent = frequent.isEmpty() ? 30 + cluster.numbers.below(70) : cluster.numbers.skewed(0, 50);
         for (Action action : Action.values()) {
             if (cluster.settings.placement() || !Action.PLACEMENT.contains(action)) {
                 long weight = frequent.contains(action)
@@ -41,13 +41,35 @@ final class Generator {
     void run(long ms) {
         untilMs = cluster.nowMs() + ms;
         cluster.liveGroups().forEach(this::load);
-        long interruptPercent = cluster.numbers.pick(0, 2, 10);
-        cluster.onMembershipSaved = group -> {
-            if (cluster.numbers.chance(interruptPercent)) {
-                interruptSoon(group);
+        Theme theme = cluster.settings.theme();
+        long interruptPercent = switch (theme) {
+            case LEASES, IDLE -> 0;
+            case MEMBERSHIP -> cluster.numbers.pick(3, 10);
+            case GENERAL, PLACEMENT, LIFE_CYCLE -> cluster.numbers.pick(0, 2, 10);
+        };
+        // A proposal that arrives just before a restored replica replaces its predecessor meets both.
+        cluster.onRestored = (group, host) -> {
+            if (cluster.nowMs() < untilMs && cluster.numbers.chance(50)) {
+                clients.write(group, host, 2000, failure -> {});
             }
         };
-        scheduleNext(cluster.settings.electionMs() * cluster.numbers.pick(2, 4, 8));
+        if (theme == Theme.LEASES) {
+            new QuorumShifts(cluster, groups, faults, cluster.liveGroups().get(0)).start(untilMs);
+        }
+        cluster.onMembershipSaved = (group, host) -> {
+            if (cluster.nowMs() >= untilMs) {
+                return;
+            }
+            if (cluster.numbers.chance(interruptPercent)) {
+                interruptSoon(group);
+            } else if (group.copies.isJointOn(host.id) && cluster.numbers.chance(5 * interruptPercent)) {
+                faults.detachAfterAcknowledgement(group, host);
+            }
+        };
+        scheduleNext(
+                theme == Theme.IDLE || theme == Theme.LEASES
+                        ? cluster.numbers.pick(5000, 15_000)
+                        : cluster.settings.electionMs() * cluster.numbers.pick(2, 4, 8));
         cluster.stage.runFor(ms);
     }
 
@@ -64,7 +86,7 @@ final class Generator {
         clients.load(
                 group,
                 idle
-                        ? 60_000
+                        ? 300_000
                         : cluster.numbers.pick(10, 30, 100)
                                 * cluster.liveGroups().size(),
                 untilMs);
@@ -127,7 +149,6 @@ final class Generator {
             case CUT_LINK -> faults.cut(host, cluster.pick(cluster.hosts), faults.drawMs());
             case ISOLATE -> faults.isolate(host, faults.drawMs());
             case HOLD_DATA -> faults.holdData(host, faults.drawMs());
-            case PARTITION_GROUP -> faults.partitionGroup(group, faults.drawMs());
         }
     }
 

@@ -90,7 +90,7 @@ final class ObservedStore implements LogDb {
             }
         } else if (record instanceof StoredRecord.MembershipsRecord changed) {
             cluster.group(changed.groupId()).copies.onMemberships(copy(changed.groupId()), changed.entries());
-            cluster.onMembershipSaved.accept(cluster.group(changed.groupId()));
+            cluster.onMembershipSaved.accept(cluster.group(changed.groupId()), host);
         } else if (record instanceof StoredRecord.SnapshotRecord snapshot) {
             copy(snapshot.groupId()).restoring = snapshot.installing();
         }

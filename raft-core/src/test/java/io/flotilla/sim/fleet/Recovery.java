@@ -70,7 +70,9 @@ final class Recovery {
     /** Does what the manual asks of an operator: replaces wiped members and removes deleted ones. */
     private void repair(GroupModel group) {
         GroupInfo leader = cluster.leaderInfo(group);
-        if (leader == null || !cluster.host(leader.leader().hostId()).pending.isEmpty()) {
+        if (leader == null
+                || leader.leader().hostId().isEmpty()
+                || !cluster.host(leader.leader().hostId()).pending.isEmpty()) {
             return;
         }
         Map<String, MemberSpec> target = new TreeMap<>();
@@ -134,7 +136,7 @@ final class Recovery {
                 return;
             }
             cluster.require(
-                    cluster.nowMs() < deadlineMs && !(failure instanceof FlotillaException.Busy),
+                    cluster.nowMs() < deadlineMs,
                     Invariant.LIVENESS,
                     () -> group + " takes no write through " + host + ": " + failure);
             cluster.stage.runFor(100);

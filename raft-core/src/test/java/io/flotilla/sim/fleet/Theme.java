@@ -22,7 +22,8 @@ enum Theme {
             Action.DELETE_REPLICA,
             Action.WIPE,
             Action.CLOSE),
-    LEASES(Action.SET_LEASE, Action.PARTITION_GROUP),
+    /** One group under {@link QuorumShifts}, and few other actions. */
+    LEASES(Action.SNAPSHOT),
     /** Many groups that hibernate between short bursts of requests. */
     IDLE(Action.CUT_LINK, Action.TRANSFER);
 
