@@ -69,7 +69,7 @@ public final class NodeHost implements AutoCloseable {
      * recovers from its latest snapshot. Returns before the replica is active; use {@link #ready} to wait for that.
      *
      * <p>A replica that was removed from its group can rejoin with {@link GroupConfig#joining}, without being stopped
-     * first.
+     * first. Starting an initial member does nothing if the host's resolver has already started the group's replica.
      *
      * @throws FlotillaException.InvalidRequest if the replica is already running or still stopping, or if {@code group}
      *     conflicts with the stored configuration; the message then gives both values

@@ -11,6 +11,7 @@ import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.runtime.FileDirectoryGuard;
 import io.flotilla.engine.runtime.JvmFlags;
@@ -332,9 +333,13 @@ public final class StoppedHost implements AutoCloseable {
         WriteBatch batch = new WriteBatch();
         batch.writes().add(imported.firstWrite());
         put(batch, RecordKeys.groupKey(groupId), imported.group());
+        PeerIncarnations peers = HostIdentity.readPins(records, identity());
+        RecordWrite bound = peers.initialStores().bind(imported.group(), peers.stores());
+        if (bound != null) {
+            batch.records().add(bound);
+        }
         put(batch, RecordKeys.snapshotKey(groupId), snapshot);
         put(batch, RecordKeys.settingsKey(groupId), new StoredRecord.SettingsRecord(founding.withoutFounders()));
-        identity();
         save(batch);
         TermRuns terms = new TermRuns(snapshot.index(), snapshot.term());
         logs.put(key, new RecoveredLog(key, snapshot.groupUid(), imported.hardState(), terms, 1));

@@ -21,7 +21,8 @@ import org.agrona.DirectBuffer;
  * kind 10 {@link HostMessage.Destroyed} {@code i64 groupId, i64 groupUid}, kind 11 {@link HostMessage.Draining} {@code u8 draining},
  * kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders},
  * kind 13 {@link HostMessage.Pulse} {@code u8 worker, i64 epoch, u8 notice, i64 groupId, i32 timeoutMs},
- * kind 14 {@link HostMessage.PeerFeatures} {@code name hostId, i64 store, i64 opening, i64 features}. Written by {@link FrameWriter}.
+ * kind 14 {@link HostMessage.PeerFeatures} {@code name hostId, i64 store, i64 opening, i64 features},
+ * kinds 15 and 16 as in {@link InitialMemberCodec}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -37,6 +38,8 @@ public final class HostCodec {
     private static final int LEADER_COUNT = 12;
     private static final int PULSE = 13;
     private static final int PEER_FEATURES = 14;
+    private static final int INITIAL_MEMBER_QUERY = 15;
+    private static final int INITIAL_MEMBER_ANSWER = 16;
     private static final int PULSE_LENGTH = 2 * Byte.BYTES + 2 * Long.BYTES + Integer.BYTES;
     private static final int ORPHAN_LENGTH = 3 * Long.BYTES;
     private static final int OTHER_GROUP_HEAD = 2 * Long.BYTES + 2;
@@ -92,6 +95,8 @@ public final class HostCodec {
                             body.readLong(),
                             body.readInt()));
                 case PEER_FEATURES -> sink.accept(readPeerFeatures(body));
+                case INITIAL_MEMBER_QUERY -> sink.accept(InitialMemberCodec.readQuery(body));
+                case INITIAL_MEMBER_ANSWER -> sink.accept(InitialMemberCodec.readAnswer(body, buffer, records));
                 default -> skipped++;
             }
         }
@@ -159,6 +164,12 @@ public final class HostCodec {
         if (message instanceof HostMessage.PeerFeatures report) {
             int name = report.hostId().getBytes(StandardCharsets.UTF_8).length;
             return RecordWalker.HEADER_LENGTH + Short.BYTES + name + 3 * Long.BYTES;
+        }
+        if (message instanceof HostMessage.InitialMemberQuery) {
+            return RecordWalker.HEADER_LENGTH + InitialMemberCodec.QUERY_LENGTH;
+        }
+        if (message instanceof HostMessage.InitialMemberAnswer answer) {
+            return RecordWalker.HEADER_LENGTH + InitialMemberCodec.length(answer);
         }
         int body = message instanceof StoreAt ? STORE_POINT_LENGTH : Long.BYTES;
         return RecordWalker.HEADER_LENGTH + (message instanceof Orphan ? ORPHAN_LENGTH : body);
@@ -228,6 +239,12 @@ public final class HostCodec {
             frame.appendLong(report.opening());
             frame.appendLong(report.features());
             return PEER_FEATURES;
+        } else if (message instanceof HostMessage.InitialMemberQuery query) {
+            InitialMemberCodec.append(frame, query);
+            return INITIAL_MEMBER_QUERY;
+        } else if (message instanceof HostMessage.InitialMemberAnswer answer) {
+            InitialMemberCodec.append(frame, answer);
+            return INITIAL_MEMBER_ANSWER;
         }
         throw new AssertionError("no encoding for message type " + message.getClass());
     }

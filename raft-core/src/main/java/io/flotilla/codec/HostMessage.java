@@ -2,6 +2,7 @@ package io.flotilla.codec;
 
 import io.flotilla.model.Membership;
 import io.flotilla.model.StorePoint;
+import org.jspecify.annotations.Nullable;
 
 /** What hosts tell one another about themselves. */
 public sealed interface HostMessage {
@@ -64,4 +65,37 @@ public sealed interface HostMessage {
      * @param opening how often that store had been opened then, which orders the reports; 0 if unknown
      */
     record PeerFeatures(String hostId, long store, long opening, long features) implements HostMessage {}
+
+    /**
+     * Asks whether the sender's store counts as an initial member of a group.
+     *
+     * @param store the sender's store incarnation
+     * @param started true if that replica waits to become active; false if the sender never had it
+     */
+    record InitialMemberQuery(long groupId, long groupUid, long replicaId, long store, boolean started)
+            implements HostMessage {}
+
+    /**
+     * Answers an {@link InitialMemberQuery}, and repeats its ids.
+     *
+     * @param initialMembers the group's initial membership if the receiver may start the replica now; otherwise null
+     */
+    record InitialMemberAnswer(
+            long groupId,
+            long groupUid,
+            long replicaId,
+            long store,
+            Verdict verdict,
+            @Nullable Membership initialMembers)
+            implements HostMessage {
+        /** The position of a constant is its code on the wire. */
+        public enum Verdict {
+            /** The sender is an initial member, and counts only this store as that replica. */
+            ACCEPTED,
+            /** The group counts another store as that replica, or has removed it. */
+            REJECTED,
+            /** The sender knew another store of the receiver, and has deleted its own replica, so it can never accept. */
+            DELETED
+        }
+    }
 }

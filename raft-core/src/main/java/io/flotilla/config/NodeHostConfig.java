@@ -340,7 +340,7 @@ public final class NodeHostConfig {
         /**
          * States whether this data directory was created to join an existing cluster (true) or to bootstrap one (false).
          * Peers accept a joining host even if they knew it with another disk. By default, a host with a resolver counts as
-         * joining until it bootstraps a group.
+         * joining until it has bootstrapped a group with hosts that know no earlier disk of it.
          */
         public Builder joining(boolean value) {
             joining = value;

@@ -56,6 +56,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,6 +106,8 @@ public final class Engine {
 
     /** This store has joined groups, or is about to. */
     private volatile boolean joins;
+    /** Whether the record that keeps {@link #joins} set across restarts exists or is being written. */
+    private final AtomicBoolean joinRecorded;
 
     private volatile boolean draining;
 
@@ -131,7 +134,8 @@ public final class Engine {
         this.metrics = new Measurements(config.metrics(), clock);
         this.destroyed = new DestroyedGroups(store.records());
         this.joinsUntilBootstrap = config.resolver() != null && config.joining() == null;
-        this.joins = Objects.equals(config.joining(), true);
+        this.joinRecorded = new AtomicBoolean(HostIdentity.hasJoined(store.records()));
+        this.joins = Objects.equals(config.joining(), true) || joinRecorded.get();
         this.identity = HostIdentity.establish(store, config.directory(), config.deployment(), config.hostId(), random);
         identity.noteAddress(store, config.listenAddress());
         this.pins = HostIdentity.readPins(store.records(), identity);
@@ -233,9 +237,16 @@ public final class Engine {
         worker(workerOf(groupId)).order(new Control.Expect(groupId));
     }
 
-    /** A replica of this store was not among the founders of its group. */
+    /**
+     * Peers have invited this store, or accepted it in place of a lost one. That is persisted, so that they still accept
+     * its handshake once it has only initial members left.
+     */
     public void onJoined() {
         joins = true;
+        if (joinRecorded.compareAndSet(false, true)) {
+            StoredRecord own = new StoredRecord.PinRecord(identity.hostId(), identity.storeIncarnation());
+            saveRecord(new WriteBatch.RecordWrite(RecordKeys.joinedKey(), RecordCodec.encode(own)), () -> {});
+        }
     }
 
     /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
@@ -464,6 +475,7 @@ public final class Engine {
         byte[] record = RecordCodec.encode(new StoredRecord.PinnedByRecord(hostId, incarnation));
         saveRecord(new WriteBatch.RecordWrite(RecordKeys.pinnedByKey(hostId), record), () -> {
             pins.pinnedByDurable(hostId, incarnation);
+            stores.checkForSplitBrain();
             reportAll(new WorkerEvent.PinsChanged());
         });
     }

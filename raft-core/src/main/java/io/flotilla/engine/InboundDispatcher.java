@@ -253,7 +253,7 @@ final class InboundDispatcher implements TransportListener {
 
     private void onHostMessage(String from, HostMessage message) {
         if (message instanceof HostMessage.Pinned pinned) {
-            engine.pins().onKnownBy(from);
+            engine.pins().onKnownBy(from, pinned.storeIncarnation());
             engine.onPinnedBy(from, pinned.storeIncarnation());
         } else if (message instanceof HostMessage.StoreAt at) {
             engine.stores().onStoreAt(from, at.point());
@@ -280,6 +280,10 @@ final class InboundDispatcher implements TransportListener {
                     engine.pins().isOwn(report.hostId())
                             ? null
                             : engine.pins().reports().onReport(report));
+        } else if (message instanceof HostMessage.InitialMemberQuery query) {
+            engine.worker(engine.workerOf(query.groupId())).report(new WorkerEvent.MemberQueried(query, from));
+        } else if (message instanceof HostMessage.InitialMemberAnswer answer) {
+            engine.worker(engine.workerOf(answer.groupId())).report(new WorkerEvent.MemberAnswered(answer, from));
         } else if (message instanceof HostMessage.GroupAt at) {
             engine.worker(engine.workerOf(at.groupId())).report(new WorkerEvent.Located(at, from));
         }

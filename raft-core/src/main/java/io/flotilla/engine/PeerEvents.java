@@ -42,6 +42,12 @@ record PeerEvents(
             wakeIfQueued(wanted.groupId());
         } else if (event instanceof WorkerEvent.Located located) {
             router.onGroupAt(located.at(), located.fromHost());
+        } else if (event instanceof WorkerEvent.MemberQueried queried) {
+            if (!parts.deletion().answerIfDestroyed(queried.query().groupId(), queried.fromHost())) {
+                parts.memberChecks().onQuery(queried.query(), queried.fromHost());
+            }
+        } else if (event instanceof WorkerEvent.MemberAnswered answered) {
+            parts.memberStarts().onAnswer(answered.answer(), answered.fromHost());
         } else if (event instanceof WorkerEvent.PinsChanged) {
             parts.lifecycle().onPinsChanged();
         }
@@ -75,6 +81,7 @@ record PeerEvents(
         if (replica != null) {
             replica.destroy();
         }
+        parts.memberStarts().onDestroyed(group.groupId(), group.groupUid());
         router.onDestroyed(group.groupId());
     }
 
@@ -86,6 +93,7 @@ record PeerEvents(
 
     private void onConnected(String host) {
         parts.groups().leaders().recordStores(peers);
+        parts.hibernation().onReachable(host);
         Long pin = peers.durablePin(host);
         if (pin != null && worker == 0) {
             outbound.send(host, new HostMessage.Pinned(pin));

@@ -119,9 +119,10 @@ final class RollbackDetector implements LogWriter.Companion {
         return splitBrain;
     }
 
-    /** Whether this host has started an initial member of any group. */
+    /** Whether this host runs an initial member whose peers all know this store as the first one of its host. */
     synchronized boolean hasBootstrapped() {
-        return !bootstrapped.isEmpty();
+        return bootstrapped.stream()
+                .anyMatch(hosts -> engine.pins().missing(hosts).isEmpty());
     }
 
     /** Where this host's store is, on record. */
@@ -209,7 +210,14 @@ final class RollbackDetector implements LogWriter.Companion {
 
     /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
     synchronized void onBootstrapped(List<String> otherHosts) {
-        if (bootstrapped.add(otherHosts) && formerStore != null) {
+        if (bootstrapped.add(otherHosts)) {
+            checkForSplitBrain();
+        }
+    }
+
+    /** Call when an initial member on this host may have become active. */
+    synchronized void checkForSplitBrain() {
+        if (formerStore != null) {
             onFormerStore(formerStore);
         }
     }
@@ -220,9 +228,7 @@ final class RollbackDetector implements LogWriter.Companion {
      */
     private synchronized void onFormerStore(SeenRecord former) {
         formerStore = former;
-        if (!engine.joins()
-                && bootstrapped.stream()
-                        .anyMatch(hosts -> engine.pins().missing(hosts).isEmpty())) {
+        if (!engine.joins() && hasBootstrapped()) {
             onWentBack(former.hostId(), former.point());
         }
     }

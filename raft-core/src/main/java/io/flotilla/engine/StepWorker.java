@@ -5,7 +5,6 @@ import io.flotilla.Outcome;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.hibernation.Hibernation;
-import io.flotilla.engine.lifecycle.BootstrapConflicts;
 import io.flotilla.engine.lifecycle.DeferredRequests;
 import io.flotilla.engine.lifecycle.Drainer;
 import io.flotilla.engine.lifecycle.Lifecycle;
@@ -162,12 +161,12 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 userCode,
                 this::place);
         this.early = new DeferredRequests(lifecycle, groups, userCode, timers, elsewhere::adopt);
-        BootstrapConflicts others = new BootstrapConflicts(groups, lifecycle, timers, outbound);
         this.orphans = new RemovalProbe(context.transport(), groups, outbound, timers.nowNs());
         this.hibernation =
                 new Hibernation(config, number, context.random().nextLong(), groups, timers, outbound, context.pins());
         groups.setPolicy(hibernation);
-        this.frames = new FrameDelivery(groups, forwarding, lifecycle, downloads, deletion, others, hibernation);
+        this.frames = FrameDelivery.create(
+                context, timers, outbound, groups, forwarding, lifecycle, downloads, deletion, hibernation);
         this.peerEvents =
                 new PeerEvents(number, context.pins(), context.transport(), outbound, elsewhere, orphans, frames);
         this.records = new RecordWrites(writes, services);
@@ -312,7 +311,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                         || uploads.anyWaiting()
                         || drainer.hasWaiters()
                         || hibernation.hasBacklog(),
-                counters.load().isLoaded(),
+                counters.load().isLoaded() || frames.memberStarts().hasWork(),
                 hibernation.nextBeatNs());
     }
 
@@ -503,6 +502,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             peerEvents.reportAbsentHosts();
         }
         orphans.lookAround(timers.nowNs());
+        frames.memberStarts().lookAround();
         saves.onRoom();
         uploads.lookAround();
         drainer.repeat();

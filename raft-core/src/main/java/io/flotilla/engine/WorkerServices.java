@@ -26,6 +26,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
+import io.flotilla.raft.RaftNode;
 import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.LookupTask;
@@ -178,8 +179,8 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public KnownStores stores(Membership membership) {
-        return context.peers().stores(membership);
+    public KnownStores stores(RaftNode raft, Membership membership) {
+        return context.peers().stores(raft, membership);
     }
 
     @Override

@@ -1,6 +1,9 @@
 package io.flotilla.host;
 
 import io.flotilla.ProposalResult;
+import io.flotilla.codec.GroupUid;
+import io.flotilla.codec.StoredRecord.GroupRecord;
+import io.flotilla.engine.Engine;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Invitation;
 import io.flotilla.model.ReplicaKey;
@@ -8,6 +11,7 @@ import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Proposal;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Passes the engine's events to the parts of the host, which are built after the engine. Thread safe. */
 public final class HostEvents implements GroupEvents {
@@ -16,12 +20,16 @@ public final class HostEvents implements GroupEvents {
     private final CompletableFuture<ReplicaLifecycle> lifecycle = new CompletableFuture<>();
 
     private final CompletableFuture<GroupCallServer> server = new CompletableFuture<>();
+    private final CompletableFuture<ReplicaCatalog> catalog = new CompletableFuture<>();
+    private final CompletableFuture<Engine> engine = new CompletableFuture<>();
 
     public HostEvents(boolean hasResolver) {
         this.hasResolver = hasResolver;
     }
 
-    public void connect(ReplicaLifecycle replicas, GroupCallServer calls) {
+    public void connect(Engine running, ReplicaCatalog records, ReplicaLifecycle replicas, GroupCallServer calls) {
+        engine.complete(running);
+        catalog.complete(records);
         server.complete(calls);
         lifecycle.complete(replicas);
     }
@@ -49,5 +57,34 @@ public final class HostEvents implements GroupEvents {
     @Override
     public CompletableFuture<ProposalResult> onCall(Proposal call, long timeoutNs) {
         return server.join().serve(call, timeoutNs);
+    }
+
+    @Override
+    public @Nullable Origin originOf(long groupId) {
+        ReplicaCatalog.Entry entry = catalog.isDone() ? catalog.join().get(groupId) : null;
+        if (entry == null) {
+            return null;
+        }
+        GroupRecord group = entry.group;
+        if (ReplicaCatalog.hasJoined(group)) {
+            return new Origin(group.groupUid(), null, false);
+        }
+        long emptyUid = GroupUid.of(engine.join().identity().deployment(), groupId, group.founding());
+        return new Origin(group.groupUid(), group.founding(), group.groupUid() != emptyUid);
+    }
+
+    @Override
+    public boolean wasDeleted(long groupId) {
+        return catalog.isDone() && catalog.join().removedReplica(groupId) != 0;
+    }
+
+    @Override
+    public boolean isRecorded(long groupId) {
+        return !catalog.isDone() || catalog.join().get(groupId) != null || wasDeleted(groupId);
+    }
+
+    @Override
+    public void onStoreAccepted() {
+        engine.join().onJoined();
     }
 }

@@ -60,8 +60,6 @@ public final class ReplicaLifecycle implements GroupEvents {
         volatile @Nullable CompletableFuture<@Nullable Void> stopped;
         /** The replica failed and its quarantine was lifted, so the next start replaces it. */
         boolean resumed;
-        /** The replica was created by an invitation. */
-        boolean invited;
         /** Once the replica is released, the host waits for another invitation. */
         boolean rejoins;
 
@@ -116,6 +114,13 @@ public final class ReplicaLifecycle implements GroupEvents {
             requireOpen();
             boolean joins = group.replicaId() == GroupConfig.JOINING && catalog.get(groupId) == null;
             Slot before = slots.get(groupId);
+            if (before != null
+                    && before.resolved
+                    && before.stopped == null
+                    && imported == null
+                    && starter.repeatsInvitation(group)) {
+                return; // the resolver was faster than the group's creator
+            }
             if (before != null && (before.joining == null || before.stopped != null || !joins)) {
                 throw occupied(groupId, before);
             }
@@ -248,7 +253,6 @@ public final class ReplicaLifecycle implements GroupEvents {
                 return;
             }
             group = slot.joining;
-            slot.invited = true;
             slot.opened = opened;
         }
         try {
@@ -365,13 +369,14 @@ public final class ReplicaLifecycle implements GroupEvents {
     public void onRemoved(ReplicaKey key) {
         synchronized (lock) {
             catalog.onRemoved(key);
+            engine.pins().initialStores().forget(key.groupId());
             Slot slot = slots.get(key.groupId());
             ReplicaHandle handle = replicas.get(key.groupId());
             if (!closed && slot != null && handle != null && handle.key().equals(key)) {
-                // A delayed invitation for a cancelled addition must not use up the join.
+                // A delayed invitation for a cancelled addition must not use up the join, and an initial member
+                // that was rejected can only join.
                 slot.rejoins = resolver == null
                         && !handle.isDestroyed()
-                        && slot.invited
                         && slot.stopped == null
                         && handle.info().lastIndex() == 0;
                 var unused = release(key.groupId(), slot, handle);

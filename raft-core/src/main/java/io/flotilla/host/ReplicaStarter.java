@@ -106,8 +106,13 @@ public final class ReplicaStarter {
         Prepared prepared;
         if (entry == null) {
             requireInitialMember(group);
-            prepared =
-                    imported == null ? bootstrap(group, factory, stop) : bootstrapFrom(imported, group, factory, stop);
+            prepared = imported == null
+                    ? bootstrap(
+                            group,
+                            GroupUid.of(config.deployment(), group.groupId(), group.foundingMembership()),
+                            factory,
+                            stop)
+                    : bootstrapFrom(imported, group, factory, stop);
         } else if (imported == null) {
             prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, stop);
         } else {
@@ -152,10 +157,9 @@ public final class ReplicaStarter {
         return prepared(entry, handle(group, entry.group, machine), state, first);
     }
 
-    private Prepared bootstrap(GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+    private Prepared bootstrap(GroupConfig group, long groupUid, StateMachineFactory factory, StopSignal stop) {
         List<MembershipEntry> initial = catalog.initial(group.foundingMembership());
         Membership members = initial.get(0).membership();
-        long groupUid = GroupUid.of(config.deployment(), group.groupId(), members);
         ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
                 group.groupId(), group.replicaId(), groupUid, factory.kind().code(), members));
         ReplicaMachine machine = machines.open(entry.key(), factory, null, stop);
@@ -188,6 +192,15 @@ public final class ReplicaStarter {
             throw new FlotillaException.InvalidRequest("replica " + group.replicaId() + " of group " + group.groupId()
                     + " belongs to host \"" + host + "\", this is host \"" + config.hostId() + "\"");
         }
+    }
+
+    /** Whether a start as an initial member asks for nothing but the replica that the group has already invited. */
+    boolean repeatsInvitation(GroupConfig group) {
+        ReplicaCatalog.Entry entry = catalog.get(group.groupId());
+        return group.founders() != null
+                && (entry == null
+                        || ReplicaCatalog.hasJoined(entry.group)
+                        || entry.group.founding().equals(group.foundingMembership()));
     }
 
     /** Rejects initial members whose host id no host can have. */
@@ -287,6 +300,19 @@ public final class ReplicaStarter {
 
     /** Prepares a replica that a group has added. It starts with an empty log and knows only the inviting leader. */
     Prepared prepareInvited(Invitation invitation, GroupConfig group, StateMachineFactory offered, StopSignal stop) {
+        Membership initial = invitation.initialMembers();
+        if (initial != null) {
+            GroupConfig founding = new GroupConfig(
+                    group.groupId(),
+                    invitation.replicaId(),
+                    initial.voters(),
+                    group.electionTimeoutMs(),
+                    group.maxUncommittedBytes(),
+                    group.snapshotAfterEntries(),
+                    group.snapshotAfterBytes());
+            requireInitialMember(founding);
+            return bootstrap(founding, invitation.groupUid(), offered, stop);
+        }
         StateMachineFactory factory = invitation.witness() ? WitnessMachine.FACTORY : offered;
         SortedMap<Long, Member> members = new TreeMap<>();
         // The leader's host may have connected with another store before, which no longer counts.
@@ -353,6 +379,14 @@ public final class ReplicaStarter {
         List<RecordWrite> records = new ArrayList<>();
         if (firstWrite != null) {
             records.add(new RecordWrite(RecordKeys.groupKey(groupId), RecordCodec.encode(entry.group)));
+            RecordWrite bound = ReplicaCatalog.hasJoined(entry.group)
+                    ? null
+                    : engine.pins()
+                            .initialStores()
+                            .bind(entry.group, engine.pins().stores());
+            if (bound != null) {
+                records.add(bound);
+            }
         }
         if (!handle.config().equals(entry.settings)) {
             records.add(new RecordWrite(
@@ -374,6 +408,7 @@ public final class ReplicaStarter {
         }
         // After a membership change the initial members may be gone, so the replica no longer waits for them.
         boolean waits = !ReplicaCatalog.hasJoined(entry.group)
+                && engine.pins().initialStores().storeOf(groupId, config.hostId()) == 0
                 && state.memberships().get(state.memberships().size() - 1).index() <= 1;
         List<String> waitFor = waits ? otherHosts(entry.group.founding()) : List.of();
         return new Prepared(entry, new Control.Start(handle, state, firstWrite, records, waitFor, null));

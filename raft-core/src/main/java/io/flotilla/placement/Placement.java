@@ -18,7 +18,9 @@ public interface Placement {
 
     /**
      * Creates the metadata group. Call it with the same ids on each of these hosts. Does nothing on other hosts, or if
-     * this host has or had a replica of it. A host that has replaced a lost disk must be the only one in the list. Blocks briefly. The group later adjusts itself to three or five voters.
+     * this host has or had a replica of it. It is safe on a host that has replaced a lost disk, unless that host is the only
+     * one in the list: its new replica is rejected and deleted, and placement rebuilds the host. Blocks briefly. The
+     * group later adjusts itself to three or five voters.
      */
     void bootstrap(Collection<String> hostIds);
 

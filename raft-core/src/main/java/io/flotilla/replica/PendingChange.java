@@ -63,7 +63,7 @@ final class PendingChange {
     boolean advance(long nowNs) {
         MembershipEntry committed = raft.committedMembership();
         Membership current = committed.membership();
-        KnownStores stores = services.stores(raft.membership());
+        KnownStores stores = services.stores(raft, raft.membership());
         SortedMap<String, MemberSpec> target = edit.targetOf(current);
         long expected =
                 edit instanceof MembershipEdit.Replace replace ? replace.expectedIndex() : MembershipEdit.ANY_INDEX;
@@ -148,7 +148,7 @@ final class PendingChange {
         sentForIndex = committed.index();
         sentNs = nowNs;
         if (leads) {
-            raft.step(new LocalInput.Reconfigure(target, services.stores(base), base.features()), nowNs);
+            raft.step(new LocalInput.Reconfigure(target, services.stores(raft, base), base.features()), nowNs);
         } else {
             long index = checksIndex ? committed.index() : MembershipEdit.ANY_INDEX;
             services.send(
@@ -170,7 +170,7 @@ final class PendingChange {
         String older = services.olderHost(target.keySet());
         String problem = older != null
                 ? "host " + older + " runs a release that does not support this change; upgrade it first"
-                : MembershipTargets.problem(base, target, services.stores(base));
+                : MembershipTargets.problem(base, target, services.stores(raft, base));
         return problem == null ? null : MembershipTargets.invalid(request.groupId(), problem);
     }
 
@@ -182,11 +182,11 @@ final class PendingChange {
             // A learner never receives the entry that removes it.
             SortedMap<String, MemberSpec> target = edit.targetOf(last);
             return MembershipTargets.problem(target) == null
-                    && answer(RaftNode.outcomeOf(last, target, services.stores(raft.membership())));
+                    && answer(RaftNode.outcomeOf(last, target, services.stores(raft, raft.membership())));
         }
         return hasStarted()
                 && !last.contains(replica.key().replicaId())
-                && isIncluded(last, services.stores(raft.membership()))
+                && isIncluded(last, services.stores(raft, raft.membership()))
                 && answer(last);
     }
 

@@ -216,7 +216,7 @@ public final class ReplicaHandle {
     }
 
     /** The group has removed the replica: it takes no part ever again. By the step worker alone. */
-    void publishRemoval() {
+    public void publishRemoval() {
         publishRole(ReplicaStatus.REMOVED, "removed from its group; it must rejoin to become a member again");
     }
 
@@ -225,7 +225,8 @@ public final class ReplicaHandle {
         return removed;
     }
 
-    void publishDestruction() {
+    /** The group was destroyed. By the step worker alone. */
+    public void publishDestruction() {
         destroyed = true;
         publishRole(ReplicaStatus.REMOVED, "its group was destroyed");
     }

@@ -11,6 +11,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
+import io.flotilla.raft.RaftNode;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
@@ -62,7 +63,7 @@ public interface ReplicaServices {
     boolean lacksFeature(String hostId, long feature);
 
     /** The log stores that this host has met. */
-    KnownStores stores(Membership membership);
+    KnownStores stores(RaftNode raft, Membership membership);
 
     /** A host that must be upgraded before {@code members} can become those of a group; null if there is none. */
     @Nullable

@@ -13,6 +13,7 @@ import io.flotilla.FlotillaException.SessionExpired;
 import io.flotilla.FlotillaException.Unsupported;
 import io.flotilla.Outcome;
 import io.flotilla.client.SessionCommand;
+import io.flotilla.codec.HostMessage.InitialMemberAnswer.Verdict;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.RecordKeys;
@@ -89,6 +90,19 @@ class FeatureFormatsTest {
                 host("LeaderCount", new HostMessage.LeaderCount(258)),
                 host("Pulse", new HostMessage.Pulse(2, 5, true, GROUP, 1000)),
                 host("PeerFeatures", new HostMessage.PeerFeatures("b", UID, 3, 0xf35)),
+                host("InitialMemberQuery", new HostMessage.InitialMemberQuery(GROUP, UID, 2, 3, true)),
+                host(
+                        "InitialMemberAnswer",
+                        new HostMessage.InitialMemberAnswer(GROUP, UID, 2, 3, Verdict.REJECTED, null)),
+                host(
+                        "InitialMemberAnswer with members",
+                        new HostMessage.InitialMemberAnswer(
+                                GROUP,
+                                UID,
+                                2,
+                                3,
+                                Verdict.ACCEPTED,
+                                Membership.ofVoters(new TreeMap<>(Map.of(2L, "b"))))),
                 request("Sleep", new HostRequest.Sleep(1, GROUP, UID, HostRequest.Sleep.Step.ACCEPT, 2, 3, 4), 0),
                 request("Reconfigure", new HostRequest.Reconfigure(0, GROUP, UID, 0, target, 5), 0),
                 request(
@@ -149,6 +163,7 @@ class FeatureFormatsTest {
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({
         "host Draining, flag, 8, 2",
+        "host InitialMemberAnswer, verdict, 40, 3",
         "request Reconfigure, role, 48, 4",
         "request session entry, entry kind, 36, 2",
         "request WitnessInvite, sender, 36, 0",

@@ -313,17 +313,30 @@ public final class Hibernation implements SleepPolicy {
     // ---- liveness of hosts ------------------------------------------------------------------------------------------
 
     public void onPulse(HostMessage.Pulse pulse, String host) {
-        boolean returned = pulses.isLost(host);
+        boolean returned = !pulses.isHeard(host);
         if (!pulses.onPulse(host, pulse, timers.protocolNowNs())) {
             doubt(host);
         }
         if (returned) {
             retrySooner(host);
+            onReachable(host);
         }
         Replica replica = pulse.notice() ? groups.find(pulse.groupId()) : null;
         if (replica != null) {
             offers.remove(pulse.groupId());
             doubt(replica, host);
+        }
+    }
+
+    /** Wakes the leaders whose member on that host may never have been started, because it cannot wake them itself. */
+    public void onReachable(String host) {
+        for (Replica replica : groups.all()) {
+            RaftNode raft = replica.raft();
+            if (raft.role() == RoleKind.LEADER
+                    && raft.matchedByAll() == 0
+                    && !raft.isStreamingTo(replica.memberOn(host))) {
+                doubt(replica, host);
+            }
         }
     }
 

@@ -105,6 +105,12 @@ final class HostPulses {
         return false;
     }
 
+    /** Whether a pulse of that host has arrived, and it has not been lost since. */
+    boolean isHeard(String host) {
+        Peer peer = peers.get(host);
+        return peer != null && !peer.lost && !peer.sources.isEmpty() && !peer.sources.containsKey(ANY_WORKER);
+    }
+
     boolean isLost(String host) {
         Peer peer = peers.get(host);
         return peer != null && peer.lost;

@@ -109,6 +109,15 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
         store.save(batch);
     }
 
+    /** Whether peers have invited this store, or accepted it in place of a lost one. */
+    public static boolean hasJoined(Map<String, byte[]> records) {
+        byte[] bytes = records.get(RecordKeys.joinedKey());
+        if (bytes != null) {
+            decode(RecordKeys.joinedKey(), bytes, StoredRecord.PinRecord.class); // reports corruption
+        }
+        return bytes != null;
+    }
+
     /** The pins that a store holds. */
     public static PeerIncarnations readPins(SortedMap<String, byte[]> records, HostIdentity identity) {
         PeerIncarnations pins = new PeerIncarnations(identity.hostId(), identity.storeIncarnation());

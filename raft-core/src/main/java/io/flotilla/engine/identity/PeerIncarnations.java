@@ -3,7 +3,10 @@ package io.flotilla.engine.identity;
 import io.flotilla.codec.Handshake;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.KnownStores;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
+import io.flotilla.raft.RaftNode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,7 +29,7 @@ public final class PeerIncarnations {
     /** Hosts that have said that they durably pinned our present store. */
     private final Map<String, Long> pinnedBy = new TreeMap<>();
 
-    /** hostId → store with which the host was met last, by this process. */
+    /** hostId → store with which the host was met last. */
     private final Map<String, Long> latest = new TreeMap<>();
 
     /** Hosts of a release that knows neither changes of membership nor snapshots that are sent. */
@@ -36,9 +39,12 @@ public final class PeerIncarnations {
 
     /** Hosts that have pinned any store of this host, possibly one from before a wipe. */
     private final Set<String> knownBy = new TreeSet<>();
+    /** Those of them that have pinned a store from before a wipe. */
+    private final Set<String> knowFormerStore = new TreeSet<>();
 
     private final PeerLoads loads = new PeerLoads();
     private final FeatureReports reports = new FeatureReports();
+    private final InitialStores initialStores = new InitialStores();
 
     private volatile boolean allAreNew = true;
 
@@ -129,16 +135,52 @@ public final class PeerIncarnations {
     synchronized void restore(SortedMap<String, byte[]> records) {
         SeenStores seen = new SeenStores(records);
         reports.restore(records, featuresByHost, seen);
+        initialStores.restore(records);
+        for (String host : pinned.keySet()) {
+            if (seen.seen(host).isKnown()) {
+                latest.put(host, seen.seen(host).store());
+            }
+        }
+        stores = null;
     }
 
     synchronized void restoreFeatures(String hostId, long features) {
         featuresByHost.put(hostId, features);
     }
 
-    /** As {@link #stores}, without the hosts that lack the group's features. Those are never invited. */
-    public KnownStores storesFor(Membership membership) {
+    /**
+     * The stores as a replica sees them. Left out are the hosts that lack the group's features, which are never invited,
+     * and bound stores that have acknowledged nothing yet: another initial member may have rejected those, so they must
+     * not enter a membership. Call on the thread that owns {@code raft}.
+     */
+    public KnownStores storesFor(RaftNode raft, Membership membership) {
+        long groupId = raft.key().groupId();
         long required = membership.features().supported();
-        return required == 0 ? stores() : stores().without(host -> (featuresOf(host) & required) != required);
+        KnownStores known = initialStores.applyTo(stores(), groupId);
+        for (Map.Entry<Long, Member> entry : membership.members().entrySet()) {
+            Member member = entry.getValue();
+            if (member.storeIncarnation() == 0
+                    && member.role() != MemberRole.LEARNER
+                    && !isOwn(member.hostId())
+                    && initialStores.storeOf(groupId, member.hostId()) != 0
+                    && !known.isLost(member)
+                    && raft.matched().getOrDefault(entry.getKey(), 0L) == 0) {
+                known = known.without(member.hostId()::equals);
+            }
+        }
+        return required == 0 ? known : known.without(host -> (featuresOf(host) & required) != required);
+    }
+
+    public InitialStores initialStores() {
+        return initialStores;
+    }
+
+    public String ownHostId() {
+        return ownHostId;
+    }
+
+    public long ownStore() {
+        return ownIncarnation;
     }
 
     public PeerLoads loads() {
@@ -193,8 +235,16 @@ public final class PeerIncarnations {
     }
 
     /** Notes that a host has pinned some store of this host. */
-    public synchronized void onKnownBy(String hostId) {
+    public synchronized void onKnownBy(String hostId, long incarnation) {
         knownBy.add(hostId);
+        if (incarnation != ownIncarnation) {
+            knowFormerStore.add(hostId);
+        }
+    }
+
+    /** The hosts that have pinned a store that this host had before a wipe, and so will never pin the present one. */
+    public synchronized Set<String> knowFormerStore() {
+        return new TreeSet<>(knowFormerStore);
     }
 
     /** Whether a host accepts requests from this one. It drops them until it has pinned some store of this host. */

@@ -2,6 +2,7 @@ package io.flotilla.engine.identity;
 
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.Membership;
+import io.flotilla.raft.RaftNode;
 import io.flotilla.spi.Transport;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -9,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /** What this host knows about other hosts: their stores, features, addresses and connections. Thread safe. */
 public record Peers(PeerIncarnations pins, AddressBook addresses, Transport transport) {
     /** The store incarnation and address of every host that has completed a handshake and has the group's features. */
-    public KnownStores stores(Membership membership) {
-        return pins.storesFor(membership).at(addresses.addresses());
+    public KnownStores stores(RaftNode raft, Membership membership) {
+        return pins.storesFor(raft, membership).at(addresses.addresses());
     }
 
     /** Returns a connected host, or one of {@code members}, whose release lacks membership changes; null if none. */

@@ -15,6 +15,7 @@ public final class RecordKeys {
     static final String FEATURES_PREFIX = "features/";
     static final String DESTROYED_PREFIX = "destroyed/";
     private static final String CLEANUP_PREFIX = "cleanup/";
+    static final String INITIAL_STORES_PREFIX = "initial-stores/";
 
     private RecordKeys() {}
 
@@ -81,12 +82,23 @@ public final class RecordKeys {
                 snapshotKey(groupId),
                 quarantineKey(groupId),
                 settingsKey(groupId),
-                sessionsKey(groupId));
+                sessionsKey(groupId),
+                initialStoresKey(groupId));
     }
 
     /** Key of a replica's session checkpoint. */
     public static String sessionsKey(long groupId) {
         return "sessions/" + groupId;
+    }
+
+    /** Key of a replica's record in {@link InitialStores}. */
+    static String initialStoresKey(long groupId) {
+        return INITIAL_STORES_PREFIX + groupId;
+    }
+
+    /** Key of the note that peers have accepted this store as a new member, or in place of a lost store. */
+    public static String joinedKey() {
+        return "joined";
     }
 
     /** Key of the feature bits of another host. */

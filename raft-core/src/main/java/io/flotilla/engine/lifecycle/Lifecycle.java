@@ -31,6 +31,8 @@ import io.flotilla.request.Request;
 import io.flotilla.spi.RandomSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +48,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   first start ──▶ bootstrapping ── bootstrap entry is durable ──▶ waiting
- *   restart ──▶ waiting ── all initial members know our store incarnation ──▶ in {@link ActiveReplicas}
+ *   restart ──▶ waiting ── all initial members accept our store incarnation ──▶ in {@link ActiveReplicas}
  *   start of a quarantined replica ──▶ quarantined: visible but disabled
  *   stop ──▶ stopping ── work on other threads has finished ──▶ leaving ── writes are durable ──▶ stopped
  * </pre>
@@ -80,6 +82,9 @@ public final class Lifecycle {
 
     private final TreeMap<Long, Control.Start> bootstrapping = new TreeMap<>();
     private final TreeMap<Long, Control.Start> waiting = new TreeMap<>();
+    /** By waiting group: the initial members that have accepted this store in an answer, instead of by pinning it. */
+    private final TreeMap<Long, Set<String>> acceptedBy = new TreeMap<>();
+
     private final TreeMap<Long, Control.Start> quarantined = new TreeMap<>();
     /** Groups that this host waits to become a member of. */
     private final TreeSet<Long> expected = new TreeSet<>();
@@ -189,17 +194,61 @@ public final class Lifecycle {
     }
 
     private void admit(Control.Start start) {
-        List<String> missing = host.pins().missing(start.waitFor());
+        ReplicaHandle handle = start.handle();
+        long groupId = handle.config().groupId();
+        PeerIncarnations pins = host.pins();
+        List<String> missing = missing(start);
         if (missing.isEmpty()) {
+            if (acceptedBy.remove(groupId) != null) { // written before the first vote or acknowledgement
+                writes.add(pins.initialStores()
+                        .accept(groupId, handle.groupUid(), handle.membership(), pins.ownHostId(), pins.ownStore()));
+            }
             run(start);
             return;
         }
-        start.handle()
-                .publishRole(
-                        "waiting",
-                        "waiting: these initial members have not yet completed a handshake with this host: " + missing
-                                + "; every initial member must be up once to bootstrap the group");
-        waiting.put(start.handle().config().groupId(), start);
+        handle.publishRole(
+                "waiting",
+                "waiting: these initial members have not yet "
+                        + (pins.knowFormerStore().isEmpty()
+                                ? "completed a handshake with this host: "
+                                : "accepted this host's new store for the group: ")
+                        + missing + "; every initial member must be up once to bootstrap the group");
+        waiting.put(groupId, start);
+    }
+
+    private List<String> missing(Control.Start start) {
+        Set<String> accepted = acceptedBy.getOrDefault(start.handle().config().groupId(), Set.of());
+        return host.pins().missing(start.waitFor()).stream()
+                .filter(peer -> !accepted.contains(peer))
+                .toList();
+    }
+
+    /** The groups whose replica waits for other initial members. A view. */
+    NavigableSet<Long> waitingGroups() {
+        return waiting.navigableKeySet();
+    }
+
+    /** The hosts for which the group's replica waits; empty if it does not wait. */
+    List<String> missing(long groupId) {
+        Control.Start start = waiting.get(groupId);
+        return start == null ? List.of() : missing(start);
+    }
+
+    /** An initial member has accepted this store for a replica that waits. */
+    void onAccepted(long groupId, String peer) {
+        Control.Start start = waiting.remove(groupId);
+        if (start != null) {
+            acceptedBy.computeIfAbsent(groupId, id -> new TreeSet<>()).add(peer);
+            admit(start);
+        }
+    }
+
+    /** Lets go of a replica that waits, so that it never becomes active. */
+    void abandon(long groupId) {
+        Control.Start start = takeEarly(groupId);
+        if (start != null) {
+            start.handle().retire();
+        }
     }
 
     /** Starts what waited for hosts that have met ours since. */
@@ -366,6 +415,7 @@ public final class Lifecycle {
     }
 
     private Control.@Nullable Start takeEarly(long groupId) {
+        acceptedBy.remove(groupId);
         Control.Start one = waiting.remove(groupId);
         Control.Start other = bootstrapping.remove(groupId);
         Control.Start third = quarantined.remove(groupId);

@@ -13,6 +13,7 @@ import io.flotilla.engine.snapshot.SnapshotSaves;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
+import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
@@ -50,17 +51,21 @@ public final class ReplicaDeletion {
 
     /** Deletes a running replica that was removed from its group, or whose group was destroyed. */
     public void onRemoved(Replica replica) {
-        ReplicaKey key = replica.key();
-        ReplicaHandle handle = replica.handle();
+        onRemoved(replica.handle(), replica.raft().membership());
+    }
+
+    /** As {@link #onRemoved(Replica)}, also for a replica that was never active. */
+    void onRemoved(ReplicaHandle handle, Membership membership) {
+        ReplicaKey key = handle.key();
         if (handle.isDestroyed()) {
-            destroyed.add(key.groupId(), replica.groupUid());
-            replica.raft().membership().all().forEach((id, host) -> {
+            destroyed.add(key.groupId(), handle.groupUid());
+            membership.all().forEach((id, host) -> {
                 if (id != key.replicaId()) {
                     answerIfDestroyed(key.groupId(), host);
                 }
             });
         }
-        RemovedRecord tombstone = new RemovedRecord(key.groupId(), key.replicaId(), replica.groupUid());
+        RemovedRecord tombstone = new RemovedRecord(key.groupId(), key.replicaId(), handle.groupUid());
         // No earlier write of the replica may land after its deletion.
         writes.afterAll(() -> delete(tombstone, handle.snapshot(), () -> events.onRemoved(key)));
     }

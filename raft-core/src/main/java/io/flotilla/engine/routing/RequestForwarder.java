@@ -246,7 +246,7 @@ public final class RequestForwarder {
     }
 
     private void accept(HostRequest.Reconfigure change, Replica replica) {
-        KnownStores stores = peers.stores(replica.raft().membership());
+        KnownStores stores = peers.stores(replica.raft(), replica.raft().membership());
         if ((!change.isConditional() || change.expectedIndex() == replica.raft().membershipIndex())
                 && peers.olderHost(change.target().keySet()) == null
                 && MembershipTargets.problem(replica.raft().membership(), change.target(), stores) == null) {

@@ -2,11 +2,13 @@ package io.flotilla.engine.worker;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
+import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Proposal;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Group events that require the host to start or stop a replica. Called on the threads that run user code. */
 public interface GroupEvents {
@@ -41,6 +43,30 @@ public interface GroupEvents {
     default boolean hasResolver() {
         return false;
     }
+
+    /** How a group's local replica was created. */
+    record Origin(long groupUid, @Nullable Membership initialMembers, boolean imported) {}
+
+    /**
+     * Returns the origin of the group's recorded replica, without members if it has joined; null if there is none. Called
+     * on the step worker.
+     */
+    default @Nullable Origin originOf(long groupId) {
+        return null;
+    }
+
+    /** Whether this host has deleted a replica of the group. Called on the step worker. */
+    default boolean wasDeleted(long groupId) {
+        return false;
+    }
+
+    /** Whether this host has a record or a tombstone of the group, or cannot tell yet. Called on the step worker. */
+    default boolean isRecorded(long groupId) {
+        return true;
+    }
+
+    /** A peer that knew an earlier store of this host has accepted the present one. Called on the step worker. */
+    default void onStoreAccepted() {}
 
     /** Starts a group call for the local leader. Called on the step worker; must not block. */
     default CompletableFuture<ProposalResult> onCall(Proposal call, long timeoutNs) {

@@ -114,7 +114,7 @@ public final class Leaders {
         for (Replica leader : new ArrayList<>(leaders)) {
             Membership membership = leader.raft().membership();
             if (membership.isChanging() || !membership.learners().isEmpty()) {
-                groups.input(leader, new LocalInput.StoresMet(peers.storesFor(membership)));
+                groups.input(leader, new LocalInput.StoresMet(peers.storesFor(leader.raft(), membership)));
             }
         }
     }

@@ -87,4 +87,10 @@ public sealed interface WorkerEvent {
 
     /** A step worker of another host is alive. */
     record Pulsed(HostMessage.Pulse pulse, String fromHost) implements WorkerEvent {}
+
+    /** A host asks whether its store counts as an initial member. */
+    record MemberQueried(HostMessage.InitialMemberQuery query, String fromHost) implements WorkerEvent {}
+
+    /** A host has answered whether this host's store counts as an initial member. */
+    record MemberAnswered(HostMessage.InitialMemberAnswer answer, String fromHost) implements WorkerEvent {}
 }

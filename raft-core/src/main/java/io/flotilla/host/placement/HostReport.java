@@ -74,7 +74,12 @@ final class HostReport {
                 ReplicaHandle handle = rest.next();
                 if (handle.config().groupId() >= firstGroup && !handle.isRemoved()) {
                     out.writeBoolean(true);
-                    writeRow(out, handle.info(), stores);
+                    writeRow(
+                            out,
+                            handle.info(),
+                            engine.pins()
+                                    .initialStores()
+                                    .applyTo(stores, handle.config().groupId()));
                 }
             }
             out.writeBoolean(false);

@@ -1,0 +1,118 @@
+package io.flotilla.engine.lifecycle;
+
+import io.flotilla.codec.HostMessage.InitialMemberAnswer;
+import io.flotilla.codec.HostMessage.InitialMemberAnswer.Verdict;
+import io.flotilla.codec.HostMessage.InitialMemberQuery;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.engine.worker.InboundBatch;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.model.Member;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.Message;
+import io.flotilla.replica.Replica;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which store of another host counts as an initial member of a group. Owned by the step worker.
+ *
+ * <p>Safety argument. Two stores must never both be active as the same initial member, because the second has forgotten
+ * the votes and entries of the first.
+ *
+ * <ol>
+ *   <li>A replica counts one store for each other initial member, and never changes its mind: the first store of that host
+ *       that it has met, or the one to which it was bound at its creation ({@code InitialStores}).
+ *   <li>An initial member becomes active only when every other one has accepted its store: by pinning it as the first,
+ *       or by an answer from here, which rests on 1 alone.
+ *   <li>A store that has helped to elect a leader or commit an entry was counted by another initial member, since even the
+ *       first membership change needs a majority of them. That member rejects every later store. If it has deleted its
+ *       replica, it accepts none. So the group is safe as long as one such member keeps its disk.
+ * </ol>
+ */
+public final class InitialMemberChecks {
+    private final ActiveReplicas groups;
+    private final PeerIncarnations peers;
+    private final GroupEvents events;
+    private final Outbound outbound;
+
+    public InitialMemberChecks(ActiveReplicas groups, PeerIncarnations peers, GroupEvents events, Outbound outbound) {
+        this.groups = groups;
+        this.peers = peers;
+        this.events = events;
+        this.outbound = outbound;
+    }
+
+    /** Whether a message is for this replica, and comes from the host and store that count as its sender. */
+    public boolean isAuthentic(Replica replica, Message message, InboundBatch batch) {
+        long bound = peers.initialStores().storeOf(message.groupId(), batch.fromHost);
+        boolean counts = bound == 0 ? batch.isFirstStore : bound == batch.fromStore;
+        if (replica.isFrom(message, batch.fromHost, batch.fromStore, counts)) {
+            return true;
+        }
+        // A replica that has joined cannot know the bindings. It relies on 2: the sender is active, so it was accepted.
+        return !counts
+                && replica.isFrom(message, batch.fromHost, batch.fromStore, true)
+                && hasJoined(message.groupId());
+    }
+
+    private boolean hasJoined(long groupId) {
+        GroupEvents.Origin origin = events.originOf(groupId);
+        return origin != null && origin.initialMembers() == null;
+    }
+
+    /** Answers a query, unless this host cannot decide it. */
+    public void onQuery(InitialMemberQuery query, String host) {
+        Long first = peers.durablePin(host);
+        if (first == null || query.store() != peers.latest(host)) {
+            return;
+        }
+        GroupEvents.Origin origin = events.originOf(query.groupId());
+        boolean isInitialMember = origin != null && origin.initialMembers() != null;
+        if (!isInitialMember && first != query.store() && events.wasDeleted(query.groupId())) {
+            answer(query, host, Verdict.DELETED, null);
+        }
+        if (origin != null && origin.groupUid() == query.groupUid()) {
+            long bound = peers.initialStores().storeOf(query.groupId(), host);
+            decide(query, host, origin, bound == 0 ? first : bound);
+        }
+    }
+
+    private void decide(InitialMemberQuery query, String host, GroupEvents.Origin origin, long countedStore) {
+        Replica replica = groups.find(query.groupId(), query.groupUid());
+        MembershipEntry committed = replica == null ? null : replica.handle().committedMembership();
+        Membership initial = origin.initialMembers();
+        if (replica != null && committed != null && committed.index() > 0) {
+            Member member = committed.membership().members().get(query.replicaId());
+            if (member == null
+                    ? query.replicaId() <= committed.membership().highestReplicaId()
+                    : member.storeIncarnation() != 0 && member.storeIncarnation() != query.store()) {
+                answer(query, host, Verdict.REJECTED, null);
+                return;
+            }
+            if (!query.started() && member != null && member.storeIncarnation() != 0) {
+                groups.touch(replica); // its store is on record, so a leader that is awake invites it
+                return;
+            }
+        }
+        if (initial == null || !host.equals(initial.voters().get(query.replicaId()))) {
+            return;
+        }
+        if (countedStore != query.store()) {
+            answer(query, host, Verdict.REJECTED, null);
+            return;
+        }
+        // An empty replica must not win an election, so an import must first be committed on a majority.
+        boolean mayStart =
+                replica != null && (!origin.imported() || replica.raft().hasCommittedInTerm());
+        answer(query, host, Verdict.ACCEPTED, mayStart && !query.started() ? initial : null);
+    }
+
+    private void answer(InitialMemberQuery query, String host, Verdict verdict, @Nullable Membership initial) {
+        outbound.send(
+                host,
+                new InitialMemberAnswer(
+                        query.groupId(), query.groupUid(), query.replicaId(), query.store(), verdict, initial));
+    }
+}
