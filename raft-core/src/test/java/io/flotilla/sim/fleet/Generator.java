@@ -120,6 +120,7 @@ final class Generator {
             case DESTROY -> interrupted(group, () -> groups.destroy(group));
             case DELETE_REPLICA, STOP_REPLICA -> groups.stopReplica(group, action == Action.DELETE_REPLICA);
             case CHANGE_MEMBERS -> interrupted(group, () -> groups.changeMembers(group));
+            case ADD_MEMBER -> groups.addMember(group);
             case REMOVE_LEADER -> interrupted(group, () -> groups.removeLeader(group));
             case TRANSFER -> transferSome();
             case SET_LEASE ->

@@ -8,6 +8,7 @@ import io.flotilla.StoppedHost;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.snapshot.FileSnapshotStorage;
@@ -203,6 +204,30 @@ final class GroupOperations {
                 "reconfigure " + group + " to " + roles,
                 TIMEOUT_MS,
                 (node, timeout) -> node.reconfigure(group.id, target, timeout));
+    }
+
+    /** Adds a voter, or a witness to two voters. */
+    void addMember(GroupModel group) {
+        MembershipEntry current = group.copies.committed();
+        if (cluster.isManaged(group) || current == null) {
+            return;
+        }
+        Membership membership = current.membership();
+        MemberSpec role =
+                membership.voters().size() == 2 && membership.witnesses().isEmpty()
+                        ? MemberSpec.witness("")
+                        : MemberSpec.voter("");
+        List<FleetHost> spare = cluster.hosts.stream()
+                .filter(host -> !membership.hasHost(host.id))
+                .toList();
+        if (!spare.isEmpty() && (membership.members().size() < 3 || cluster.numbers.chance(20))) {
+            FleetHost added = cluster.pick(spare);
+            calls.operate(
+                    anyHost(),
+                    "setMember " + added + " of " + group + " as " + role.role(),
+                    TIMEOUT_MS,
+                    (node, timeout) -> node.groups().setMember(group.id, added.id, role, timeout));
+        }
     }
 
     void removeLeader(GroupModel group) {

@@ -1,5 +1,6 @@
 package io.flotilla.sim.fleet;
 
+import io.flotilla.GroupInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,34 +24,37 @@ final class QuorumShifts {
         this.operations = operations;
         this.faults = faults;
         this.group = group;
-        this.leaseMs = cluster.settings.electionMs() * cluster.numbers.pick(1, 4, 8);
+        this.leaseMs = cluster.settings.electionMs() * cluster.numbers.pick(1, 4, 8, 8);
     }
 
     void start(long untilMs) {
-        cluster.after(cluster.settings.longestElectionMs(), () -> step(0, untilMs));
+        cluster.after(0, () -> step(false, untilMs));
     }
 
-    /** @param dice 0 to 9; selects the kind of step */
-    private void step(long dice, long untilMs) {
+    /** Steps mostly alternate between deposing the leader and leaving it a bare quorum. */
+    private void step(boolean deposedLast, long untilMs) {
         if (cluster.nowMs() >= untilMs) {
             return;
         }
         cluster.log("heal all links");
         cluster.stage.heal();
-        long ms = leaseMs + 2L * cluster.settings.longestElectionMs();
-        FleetHost leader = cluster.leaderOrAny(group);
-        if (dice < 2) {
-            ms = 2L * cluster.settings.electionMs();
+        GroupInfo info = cluster.leaderInfo(group);
+        if (info == null || info.membership().features().leaseMs() != leaseMs) {
             operations.setLease(group, leaseMs);
-        } else if (dice < 6) {
-            isolate(leader, ms + cluster.settings.electionMs());
-        } else {
-            keepOneFollower(leader, ms + cluster.settings.electionMs());
+            cluster.after(cluster.settings.electionMs(), () -> step(false, untilMs));
+            return;
         }
-        cluster.after(ms, () -> step(cluster.numbers.below(10), untilMs));
+        long ms = leaseMs + 2L * cluster.settings.longestElectionMs();
+        boolean depose = cluster.numbers.chance(deposedLast ? 20 : 80);
+        if (depose) {
+            isolate(cluster.leaderOrAny(group), ms);
+        } else {
+            keepOneFollower(cluster.leaderOrAny(group), ms);
+        }
+        cluster.after(ms - 1, () -> step(depose, untilMs));
     }
 
-    /** The leader may append a change of the lease that reaches nobody, and may pause while it is deposed. */
+    /** The leader either appends a change of the lease that reaches nobody, or pauses while it is deposed. */
     private void isolate(FleetHost leader, long ms) {
         if (cluster.numbers.chance(50)) {
             // The change needs a ReadIndex barrier, so control frames pass for a moment longer.
@@ -59,7 +63,7 @@ final class QuorumShifts {
             operations.setLease(group, cluster.numbers.pick(0, 0, 1, 2 * leaseMs));
         } else {
             faults.isolate(leader, ms);
-            leader.pause(1 + cluster.numbers.below(leaseMs));
+            leader.pause(leaseMs / 4 + cluster.numbers.below(leaseMs / 2));
         }
     }
 

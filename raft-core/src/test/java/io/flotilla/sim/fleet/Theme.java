@@ -13,7 +13,7 @@ enum Theme {
             Action.REPLICA_COUNT,
             Action.SLOW_RESTORE,
             Action.FAIL_RESTORE),
-    MEMBERSHIP(Action.CHANGE_MEMBERS, Action.REMOVE_LEADER, Action.TRANSFER),
+    MEMBERSHIP(Action.CHANGE_MEMBERS, Action.ADD_MEMBER, Action.REMOVE_LEADER),
     LIFE_CYCLE(
             Action.CREATE,
             Action.DESTROY,
