@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.NodeHost;
 import io.flotilla.RecordedReplica;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.model.Member;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.statemachine.StateMachineKind;
@@ -160,7 +161,7 @@ class InitialMemberTest {
         fleet.until(() -> groupsOn(3).isEmpty());
         fleet.await(fleet.host(2).transferLeadership(2, 1, TIMEOUT));
         Membership members = fleet.await(fleet.host(1).addMember(2, "h4", "", TIMEOUT));
-        assertThat(members.members().get(3L).storeIncarnation()).isZero();
+        assertThat(members.members()).extractingByKey(3L).returns(0L, Member::storeIncarnation);
         assertThat(write(1, 2)).isEqualTo(2);
     }
 

@@ -7,6 +7,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,7 +38,7 @@ class StarvedElectionsTest {
 
     private void create(long group, Map<Long, String> members) {
         for (long id = 1; id <= members.size(); id++) {
-            stage.host(members.get(id))
+            stage.host(Objects.requireNonNull(members.get(id)))
                     .startReplica(GroupConfig.founding(group, id, members), CounterMachine.factory());
         }
     }
