@@ -8,11 +8,12 @@ import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.spi.WriteBatch.RecordWrite;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * members have accepted its store.
  */
 public final class InitialStores {
-    /** By group id, then host id. The inner maps are immutable. */
-    private final Map<Long, Map<String, Long>> byGroup = new ConcurrentHashMap<>();
+    /** By group id, then host id. An inner map is never changed once it is in here. */
+    private final Map<Long, Map<String, Long>> byGroup = new ConcurrentSkipListMap<>();
 
     void restore(Map<String, byte[]> records) {
         records.forEach((key, bytes) -> {
@@ -38,7 +39,7 @@ public final class InitialStores {
                         stores.put(member.hostId(), member.storeIncarnation());
                     }
                 }
-                byGroup.put(record.groupId(), Map.copyOf(stores));
+                byGroup.put(record.groupId(), stores);
             }
         });
     }
@@ -84,11 +85,11 @@ public final class InitialStores {
     }
 
     private Map<String, Long> of(long groupId) {
-        return byGroup.getOrDefault(groupId, Map.of());
+        return byGroup.getOrDefault(groupId, Collections.emptyMap());
     }
 
     private RecordWrite put(long groupId, long groupUid, Membership initial, Map<String, Long> stores) {
-        byGroup.put(groupId, Map.copyOf(stores));
+        byGroup.put(groupId, stores);
         SortedMap<Long, Member> members = new TreeMap<>(initial.members());
         members.replaceAll((id, member) -> member.withStore(stores.getOrDefault(member.hostId(), 0L)));
         Membership bound = Membership.of(members, initial.outgoing(), initial.highestReplicaId());
