@@ -7,8 +7,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Starts the initial members of a group, each at its own time, and again if a crash has undone the start. */
@@ -19,6 +21,9 @@ final class Creation {
     /** The exported snapshot that the group starts from; null if it starts empty. */
     @Nullable
     Path snapshot;
+
+    /** By initial member: the hosts that it was connected to when it created its replica. */
+    private final Map<String, Set<String>> connected = new TreeMap<>();
 
     private final Cluster cluster;
     private final GroupModel group;
@@ -48,7 +53,26 @@ final class Creation {
         return host.application.settings(GroupConfig.founding(group.id, replicaId, members));
     }
 
+    /** A wiped host counts as an initial member only if the others knew its new store when they created their replicas. */
+    boolean mayReject(FleetHost host, Copies.Copy copy) {
+        return host.wasWiped
+                && host.id.equals(members.get(copy.replicaId))
+                && copy.lastTerm == copy.firstTerm
+                && members.values().stream()
+                        .anyMatch(other -> !other.equals(host.id)
+                                && !connected.getOrDefault(other, Set.of()).contains(host.id));
+    }
+
     void start(FleetHost host, NodeHost node) {
+        Set<String> peers = new TreeSet<>();
+        for (FleetHost peer : cluster.hosts) {
+            if (cluster.world
+                    .network()
+                    .areConnected(List.of(cluster.world.host(host.number), cluster.world.host(peer.number)))) {
+                peers.add(peer.id);
+            }
+        }
+        connected.put(host.id, peers);
         try {
             if (snapshot == null) {
                 node.startReplica(config(host), host.application.machines(group.id));

@@ -32,6 +32,9 @@ final class FleetHost {
     long process;
 
     long pausedUntilMs;
+    boolean wasWiped;
+    /** False from a wipe until a group has accepted the new store. */
+    boolean isKnownToPeers = true;
 
     private final Cluster cluster;
     private @Nullable NodeHost node;
@@ -166,6 +169,8 @@ final class FleetHost {
         cluster.log("wipe " + id);
         cluster.stage.wipe(id);
         application.disk.clear();
+        wasWiped = true;
+        isKnownToPeers = false;
         cluster.groups.values().forEach(group -> group.copies.onLost(id));
     }
 

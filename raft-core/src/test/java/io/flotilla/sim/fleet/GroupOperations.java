@@ -53,12 +53,11 @@ final class GroupOperations {
             case MEMBERSHIP -> cluster.numbers.pick(2, 2, 3);
             case GENERAL, PLACEMENT, LIFE_CYCLE -> cluster.numbers.pick(3, 3, 3, 3, 1, 2, 5);
         };
-        return GroupModel.add(
-                cluster,
-                managed ? ++lastManagedId : ++lastOtherId,
-                cluster.sample(cluster.hosts, voters),
-                kind,
-                initial);
+        List<FleetHost> hosts = cluster.sample(cluster.hosts, voters);
+        if (voters == 1 && !hosts.get(0).isKnownToPeers) {
+            hosts = cluster.sample(cluster.hosts, 3); // the manual forbids a one-member group there
+        }
+        return GroupModel.add(cluster, managed ? ++lastManagedId : ++lastOtherId, hosts, kind, initial);
     }
 
     /** Creates a group whose initial members start at different times. One of them may be left to its resolver. */

@@ -39,6 +39,7 @@ final class ObservedStore implements LogDb {
         batch.removals().forEach(this::onDeleted);
         for (WriteBatch.RecordWrite record : batch.records()) {
             byte[] value = record.value();
+            host.isKnownToPeers |= record.key().equals(RecordKeys.joinedKey());
             if (value != null && RecordKeys.isReplicaKey(record.key()) && !isDeletedLater(batch, record)) {
                 onRecord(RecordCodec.decode(value, StoredRecord.class));
             }
@@ -62,6 +63,11 @@ final class ObservedStore implements LogDb {
         cluster.log(host + " deletes " + key);
         cluster.reach("replica deleted");
         MembershipEntry committed = group.copies.committed();
+        if (group.creation.mayReject(host, copy)) {
+            copy.lost = true;
+            copy.wiped = true;
+            cluster.reach("initial member rejected");
+        }
         if (copy.lost || committed == null) {
             return;
         }
