@@ -228,11 +228,19 @@ public final class SnapshotFetcher {
     /** Lets go of what nobody goes on with. */
     public void lookAround() {
         for (Download download : new ArrayList<>(byGroup.values())) {
-            if (!download.isUnderWay()
-                    && (download.restsForNs(timers.nowNs()) > REST_NS || !groups.isHere(download.replica))) {
+            if (!download.isUnderWay() && (download.restsForNs(timers.nowNs()) > REST_NS || !isNeeded(download))) {
                 forget(download);
+                groups.touchIfHere(download.replica); // a sleeping replica does not refresh its status
             }
         }
+    }
+
+    /** False once the replica is gone, or has caught up from the log of another leader. */
+    private boolean isNeeded(Download download) {
+        return groups.isHere(download.replica)
+                && download.replica
+                        .raft()
+                        .lacks(download.offer().index(), download.offer().indexTerm());
     }
 
     private void forget(Download download) {
