@@ -10,6 +10,7 @@ import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -54,6 +55,11 @@ public final class HostGroups implements Groups {
                         entry.isWitness() ? null : StateMachineKind.ofCode(entry.group.kindCode()),
                         replicas.get(entry.group.groupId()) != null))
                 .toList();
+    }
+
+    /** Whether this host has deleted that replica. */
+    public boolean isDeleted(ReplicaKey key) {
+        return catalog.removedReplica(key.groupId()) >= key.replicaId();
     }
 
     /** The number of recorded replicas that are not started. */

@@ -70,7 +70,8 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param role its role in the membership
      * @param target its role after the change in progress
      * @param lost whether its host has come back with another disk
-     * @param state what its host reported; null if the host is down or does not run this replica
+     * @param state what its host reported; {@link ReplicaRole#REMOVED} if the host has deleted this replica; null if the
+     *     host is down or does not run it
      * @param appliedIndex what its host reported; otherwise 0
      * @param problem why it makes no progress although its host is up; empty if no reason is known
      * @param blockedFor for how long the metadata leader has seen a problem during the current move; zero in views from

@@ -9,6 +9,8 @@ final class PlannedGroup {
     final ClusterView.Group observed;
     /** The hosts that are to be its voters. */
     final List<PlannedHost> hosts = new ArrayList<>();
+    /** The hosts that have deleted their replica. It must leave the group before they can get a new one. */
+    final List<PlannedHost> barred = new ArrayList<>(0);
     /** The most urgent reason for which it was changed; null if it was not. */
     Move.@Nullable Reason reason;
 
@@ -61,6 +63,10 @@ final class PlannedGroup {
 
     /** Whether a replica can move without making the spread over zones worse. */
     boolean canMove(PlannedHost from, PlannedHost to) {
-        return (from.zone == to.zone || inZoneOf(to) < inZoneOf(from)) && !hosts.contains(to);
+        return (from.zone == to.zone || inZoneOf(to) < inZoneOf(from)) && canAdd(to);
+    }
+
+    boolean canAdd(PlannedHost host) {
+        return !hosts.contains(host) && !barred.contains(host);
     }
 }

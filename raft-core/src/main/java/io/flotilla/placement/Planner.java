@@ -102,14 +102,17 @@ public final class Planner {
         boolean changeable = !observed.leader().isEmpty() && (stalled || !observed.isMoving());
         for (ClusterView.Replica replica : observed.replicas()) {
             changeable &= replica.target() == MemberRole.VOTER || replica.target() == MemberRole.LEAVING;
-            if ((stalled ? replica.role() : replica.target()) == MemberRole.VOTER) {
+            if (replica.state() == ReplicaRole.REMOVED) {
+                group.barred.add(host(replica.hostId()));
+                group.changedFor(Move.Reason.REPLICAS);
+            } else if ((stalled ? replica.role() : replica.target()) == MemberRole.VOTER) {
                 group.add(host(replica.hostId()));
             }
             if (stalled || replica.lost()) {
                 group.changedFor(Move.Reason.REPLICAS);
             }
         }
-        if (changeable) {
+        if (changeable && !group.hosts.isEmpty()) {
             groups.add(group);
         }
     }
@@ -136,7 +139,8 @@ public final class Planner {
     }
 
     private static void pin(PlannedGroup group, List<PlannedHost> pinned) {
-        if (pinned.stream().allMatch(host -> host.state.acceptsReplicas() || group.hosts.contains(host))) {
+        if (group.barred.isEmpty()
+                && pinned.stream().allMatch(host -> host.state.acceptsReplicas() || group.hosts.contains(host))) {
             List.copyOf(group.hosts).forEach(group::remove);
             pinned.forEach(group::add);
             group.changedFor(Move.Reason.CONSTRAINT);
@@ -198,7 +202,7 @@ public final class Planner {
         int lightest = Integer.MAX_VALUE;
         for (PlannedHost host : receivers) {
             int inZone = group.inZoneOf(host);
-            if ((inZone < fewest || (inZone == fewest && host.load < lightest)) && !group.hosts.contains(host)) {
+            if ((inZone < fewest || (inZone == fewest && host.load < lightest)) && group.canAdd(host)) {
                 best = host;
                 fewest = inZone;
                 lightest = host.load;
@@ -214,7 +218,8 @@ public final class Planner {
         }
         ClusterView.Group observed = group.observed;
         List<String> from = observed.replicas().stream()
-                .filter(replica -> replica.role() == MemberRole.VOTER && !replica.lost())
+                .filter(replica ->
+                        replica.role() == MemberRole.VOTER && !replica.lost() && replica.state() != ReplicaRole.REMOVED)
                 .map(ClusterView.Replica::hostId)
                 .sorted()
                 .toList();

@@ -6,6 +6,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.host.Futures;
 import io.flotilla.host.HostAssembly;
 import io.flotilla.host.ReplicaStarter;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
@@ -59,7 +60,16 @@ public final class HostPlacement implements Placement {
                 .startAll(group -> group == METADATA_GROUP ? MetadataMachine.FACTORY : null)
                 .forEach((group, failure) -> LOG.error("the metadata replica cannot be started", failure));
         host.hostCalls.register(Survey.SERVICE, request -> report(ByteBuffer.wrap(request)));
+        host.hostCalls.register(Survey.DELETED_SERVICE, request -> reportDeleted(ByteBuffer.wrap(request)));
         return new PlacementDriver(host, this);
+    }
+
+    private CompletableFuture<byte[]> reportDeleted(ByteBuffer request) {
+        byte[] flags = new byte[request.remaining() / (2 * Long.BYTES)];
+        for (int i = 0; i < flags.length; i++) {
+            flags[i] = (byte) (host.groups.isDeleted(new ReplicaKey(request.getLong(), request.getLong())) ? 1 : 0);
+        }
+        return CompletableFuture.completedFuture(flags);
     }
 
     private CompletableFuture<byte[]> report(ByteBuffer request) {

@@ -7,7 +7,7 @@ import io.flotilla.placement.PlacementConfig;
 import io.flotilla.placement.Planner;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,14 +24,17 @@ final class Obstacles {
 
     private record Member(long groupId, String hostId) {}
 
+    private static final Comparator<Member> ORDER =
+            Comparator.comparingLong(Member::groupId).thenComparing(Member::hostId);
+
     private final Backoff replicas = new Backoff(Duration.ofSeconds(20), Duration.ofSeconds(80));
     private final Backoff leaders = new Backoff(Duration.ofSeconds(2), Duration.ofSeconds(60));
     private final Map<String, Long> downSinceNs = new TreeMap<>();
-    private Map<Member, Long> blockedSinceNs = new HashMap<>();
+    private Map<Member, Long> blockedSinceNs = new TreeMap<>(ORDER);
 
     /** Records a new view, and returns it with the durations and pauses filled in. */
     ClusterView update(ClusterView view, long nowNs) {
-        Map<Member, Long> blocked = new HashMap<>();
+        Map<Member, Long> blocked = new TreeMap<>(ORDER);
         List<ClusterView.Group> groups = view.groups().stream()
                 .map(group ->
                         group.isMoving() && !group.leader().isEmpty() ? withDurations(group, blocked, nowNs) : group)

@@ -3,6 +3,8 @@ package io.flotilla.host.placement;
 import io.flotilla.HostCalls;
 import io.flotilla.ReplicaRole;
 import io.flotilla.host.Futures;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.ClusterView;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
 
@@ -23,6 +26,10 @@ final class Survey {
     /** Request: the caller's configuration version, and the first group id of the page. */
     static final String SERVICE = "flotilla.placement.report";
 
+    /** Request: pairs of a group id and a replica id. Answer: a byte for each, 1 if the host has deleted that replica. */
+    static final String DELETED_SERVICE = "flotilla.placement.deleted";
+
+    private static final int MAX_MISSING = 16_384;
     private static final Comparator<HostReport.Row> AUTHORITY = Comparator.<HostReport.Row>comparingLong(
                     row -> row.state() == ReplicaRole.LEADER ? row.term() : 0)
             .thenComparingLong(HostReport.Row::membershipIndex);
@@ -35,6 +42,10 @@ final class Survey {
     private final SortedMap<String, HostReport> reports = new TreeMap<>();
     /** The most authoritative report of each group. */
     private final SortedMap<Long, HostReport.Row> groups = new TreeMap<>();
+
+    /** The members whose host has deleted their data. */
+    private final Set<ReplicaKey> deleted = new ConcurrentSkipListSet<>(
+            Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
     /** Decoding and merging run on {@code executor}, because they take long with many groups. */
     Survey(HostCalls calls, Executor executor, long version, Duration timeout) {
@@ -62,7 +73,7 @@ final class Survey {
                             Set<String> more = new TreeSet<>();
                             groups.values().forEach(row -> row.members().forEach(member -> more.add(member.hostId())));
                             more.removeAll(asked.keySet());
-                            return more.isEmpty() ? CompletableFuture.completedFuture(view()) : ask(more);
+                            return more.isEmpty() ? findDeleted().thenApplyAsync(done -> view(), executor) : ask(more);
                         },
                         executor);
     }
@@ -78,6 +89,37 @@ final class Survey {
                                 ? fetch(host, report, report.rows.lastKey() + 1)
                                 : CompletableFuture.completedFuture(report),
                         executor);
+    }
+
+    /** Asks about the members that their hosts did not report. A deleted one never comes back, unlike a stopped one. */
+    private CompletableFuture<?> findDeleted() {
+        SortedMap<String, List<ReplicaKey>> missing = new TreeMap<>();
+        groups.forEach((groupId, row) -> row.members().forEach(member -> {
+            HostReport report = reports.get(member.hostId());
+            if (report != null
+                    && member.role() == MemberRole.VOTER
+                    && !member.lost()
+                    && !report.rows.containsKey(groupId)) {
+                missing.computeIfAbsent(member.hostId(), host -> new ArrayList<>())
+                        .add(new ReplicaKey(groupId, member.replicaId()));
+            }
+        }));
+        List<CompletableFuture<?>> answers = new ArrayList<>();
+        missing.forEach((host, keys) ->
+                answers.add(findDeleted(host, keys.subList(0, Math.min(MAX_MISSING, keys.size())))));
+        return Futures.settled(answers); // an older host does not know the service
+    }
+
+    private CompletableFuture<?> findDeleted(String host, List<ReplicaKey> keys) {
+        ByteBuffer request = ByteBuffer.allocate(2 * Long.BYTES * keys.size());
+        keys.forEach(key -> request.putLong(key.groupId()).putLong(key.replicaId()));
+        return calls.call(host, DELETED_SERVICE, request.array(), timeout).thenAccept(flags -> {
+            for (int i = 0; i < keys.size(); i++) {
+                if (flags[i] == 1) {
+                    deleted.add(keys.get(i));
+                }
+            }
+        });
     }
 
     private ClusterView view() {
@@ -105,14 +147,15 @@ final class Survey {
             HostReport report = reports.get(member.hostId());
             HostReport.Row own = report == null ? null : report.rows.get(groupId);
             own = own != null && own.replicaId() == member.replicaId() ? own : null;
+            boolean gone = deleted.contains(new ReplicaKey(groupId, member.replicaId()));
             replicas.add(new ClusterView.Replica(
                     member.hostId(),
                     member.role(),
                     member.target(),
                     member.lost(),
-                    own == null ? null : own.state(),
+                    gone ? ReplicaRole.REMOVED : own == null ? null : own.state(),
                     own == null ? 0 : own.appliedIndex(),
-                    report == null ? "" : report.problem(groupId, own != null),
+                    gone ? "the replica was deleted" : report == null ? "" : report.problem(groupId, own != null),
                     Duration.ZERO));
             if (best.state() == ReplicaRole.LEADER && best.replicaId() == member.replicaId()) {
                 leader = member.hostId();
