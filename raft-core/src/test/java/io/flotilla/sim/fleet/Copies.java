@@ -91,7 +91,7 @@ final class Copies {
         return all.stream().anyMatch(copy -> copy.wiped && copy.replicaId == replicaId);
     }
 
-    /** Whether an operator has deleted the replica with {@code deleteReplica}. */
+    /** Whether the replica was deleted while it was a member: by an operator, or as a rejected initial member. */
     boolean wasDeleted(long replicaId) {
         return all.stream().anyMatch(copy -> copy.lost && !copy.present && !copy.wiped && copy.replicaId == replicaId);
     }

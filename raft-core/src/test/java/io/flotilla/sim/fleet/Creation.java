@@ -54,10 +54,9 @@ final class Creation {
     }
 
     /** A wiped host counts as an initial member only if the others knew its new store when they created their replicas. */
-    boolean mayReject(FleetHost host, Copies.Copy copy) {
+    boolean mayReject(FleetHost host, long replicaId) {
         return host.wasWiped
-                && host.id.equals(members.get(copy.replicaId))
-                && copy.lastTerm == copy.firstTerm
+                && host.id.equals(members.get(replicaId))
                 && members.values().stream()
                         .anyMatch(other -> !other.equals(host.id)
                                 && !connected.getOrDefault(other, Set.of()).contains(host.id));

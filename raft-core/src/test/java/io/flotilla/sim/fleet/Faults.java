@@ -46,7 +46,7 @@ final class Faults {
                 .allMatch(group -> group.creation.isComplete()
                         ? group.copies.canLose(host.id)
                         : !group.creation.members.containsValue(host.id) && !group.copies.wasEverOn(host.id));
-        if (dispensable && host.isUp()) {
+        if (dispensable && host.isUp() && cluster.hosts.stream().anyMatch(other -> other != host && !other.wasWiped)) {
             host.crash();
             host.wipe();
             cluster.reach("host wiped");

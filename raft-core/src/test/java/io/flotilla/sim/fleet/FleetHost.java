@@ -24,7 +24,7 @@ final class FleetHost {
     final String id;
     final Application application;
     /** The calls to the current process that have not completed. */
-    final Map<CompletableFuture<?>, String> pending = new IdentityHashMap<>();
+    final IdentityHashMap<CompletableFuture<?>, String> pending = new IdentityHashMap<>();
     /** By group: the time before which the operator leaves its replica stopped. */
     final Map<Long, Long> stoppedUntilMs = new TreeMap<>();
 

@@ -54,8 +54,8 @@ final class GroupOperations {
             case GENERAL, PLACEMENT, LIFE_CYCLE -> cluster.numbers.pick(3, 3, 3, 3, 1, 2, 5);
         };
         List<FleetHost> hosts = cluster.sample(cluster.hosts, voters);
-        if (voters == 1 && !hosts.get(0).isKnownToPeers) {
-            hosts = cluster.sample(cluster.hosts, 3); // the manual forbids a one-member group there
+        if (hosts.stream().allMatch(host -> host.wasWiped) && hosts.stream().anyMatch(host -> !host.isKnownToPeers)) {
+            hosts = cluster.hosts; // on these hosts alone, the group would count as a second cluster
         }
         return GroupModel.add(cluster, managed ? ++lastManagedId : ++lastOtherId, hosts, kind, initial);
     }

@@ -63,9 +63,8 @@ final class ObservedStore implements LogDb {
         cluster.log(host + " deletes " + key);
         cluster.reach("replica deleted");
         MembershipEntry committed = group.copies.committed();
-        if (group.creation.mayReject(host, copy)) {
+        if (copy.lastTerm == copy.firstTerm && group.creation.mayReject(host, copy.replicaId)) {
             copy.lost = true;
-            copy.wiped = true;
             cluster.reach("initial member rejected");
         }
         if (copy.lost || committed == null) {

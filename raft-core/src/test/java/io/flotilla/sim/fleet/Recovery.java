@@ -67,7 +67,7 @@ final class Recovery {
         }
     }
 
-    /** Does what the manual asks of an operator: replaces wiped members and removes deleted ones. */
+    /** Does what the manual asks of an operator for groups outside placement: replaces wiped members and removes deleted ones. */
     private void repair(GroupModel group) {
         GroupInfo leader = cluster.leaderInfo(group);
         if (leader == null
@@ -82,9 +82,10 @@ final class Recovery {
             FleetHost host = cluster.host(member.hostId());
             boolean wiped = member.storeIncarnation() == 0
                     ? group.copies.wasWiped(entry.getKey())
+                            || (!group.copies.wasEverOn(host.id) && group.creation.mayReject(host, entry.getKey()))
                     : member.storeIncarnation() != host.runningNode().info().storeIncarnation();
             boolean deleted = group.copies.wasDeleted(entry.getKey());
-            needed |= deleted || (wiped && !cluster.isManaged(group));
+            needed |= (deleted || wiped) && !cluster.isManaged(group);
             if (!deleted && member.target() != MemberRole.LEAVING && !member.witness()) {
                 target.put(host.id, new MemberSpec(member.target(), ""));
             }
