@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param live false once the host is closed or disabled: it must be reopened, or its data directory needs attention
  * @param ready true if the host can serve all its groups: every replica, except removed ones, is active and knows a
- *     leader, no join is pending, and there is disk space for writes
+ *     leader, no join is pending, no restart has failed, and the log store is neither full nor stalled
  * @param problems one message per problem; empty if there are none
  */
 public record HostHealth(boolean live, boolean ready, List<String> problems) {

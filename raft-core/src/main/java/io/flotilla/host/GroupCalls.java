@@ -121,6 +121,11 @@ public final class GroupCalls {
         if (local && !(witnesses && !uses(groupId, GroupFeatures.WITNESSES))) {
             return requests.submit(new ReconfigureRequest(groupId, edit, Request.timeoutNs(timeout)), timeout);
         }
+        return changeOnLeader(groupId, edit, timeout);
+    }
+
+    /** Submits a valid membership change on the leader's host, even if this host has a replica. */
+    public CompletableFuture<Membership> changeOnLeader(long groupId, MembershipEdit edit, Duration timeout) {
         return Futures.map(
                 once(groupId, new GroupCall.Change(edit), timeout), result -> MembershipCodec.decode(dataOf(result)));
     }

@@ -17,7 +17,9 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -35,6 +37,9 @@ final class Fleet {
     final Map<String, HostCounter> disks = new TreeMap<>();
 
     private final StateMachineKind kind;
+    /** The hosts on which the factories of {@link #factory} throw. */
+    final Set<String> failingToOpen = new TreeSet<>();
+
     boolean cleanupFails;
 
     Fleet(StateMachineKind kind) {
@@ -47,7 +52,7 @@ final class Fleet {
         stage.configure(settings.andThen((host, config) -> config.resolver(new ReplicaResolver() {
             @Override
             public StateMachineFactory factory(long groupId) {
-                return disk(host, groupId).factory();
+                return Fleet.this.factory(host, groupId);
             }
 
             @Override
@@ -63,6 +68,14 @@ final class Fleet {
 
     HostCounter disk(String host, long group) {
         return disks.computeIfAbsent(host + "/" + group, key -> new HostCounter(kind, 0));
+    }
+
+    StateMachineFactory factory(String host, long group) {
+        return failingToOpen.contains(host)
+                ? StateMachineFactory.inMemory((groupId, replicaId) -> {
+                    throw new IOException("too many open files");
+                })
+                : disk(host, group).factory();
     }
 
     NodeHost host(int host) {

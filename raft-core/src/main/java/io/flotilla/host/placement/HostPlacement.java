@@ -156,7 +156,15 @@ public final class HostPlacement implements Placement {
         PlacementConfig known = cached;
         Set<String> hosts =
                 new TreeSet<>(known == null ? List.of(self) : known.hosts().keySet());
-        return Futures.map(new Survey(host.hostCalls, host.engine::runOnPool, version, timeout).ask(hosts), view -> {
+        Survey survey = new Survey(host.hostCalls, host.engine::runOnPool, version, timeout);
+        if (version != 0) {
+            survey.include(new TreeMap<>(host.transport.connections())
+                    .entrySet().stream()
+                            .filter(peer -> peer.getValue().connected() && !hosts.contains(peer.getKey()))
+                            .map(Map.Entry::getKey)
+                            .toList());
+        }
+        return Futures.map(survey.ask(hosts), view -> {
             host.lifecycle.requireOpen(); // a closing host sees every peer as down
             return view;
         });

@@ -176,7 +176,8 @@ final class Obstacles {
             return need + ", but has learners or witnesses; change its members yourself";
         }
         List<String> unable = view.hosts().entrySet().stream()
-                .filter(host -> !host.getValue().acceptsReplicas())
+                .filter(host -> config.hosts().containsKey(host.getKey())
+                        && !host.getValue().acceptsReplicas())
                 .map(Map.Entry::getKey)
                 .toList();
         return need

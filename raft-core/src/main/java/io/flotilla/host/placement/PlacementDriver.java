@@ -182,9 +182,10 @@ final class PlacementDriver implements EngineAgent {
                 move.reason());
         SortedMap<String, MemberSpec> target = new TreeMap<>();
         move.to().forEach(id -> target.put(id, MemberSpec.voter("")));
+        // The plan rests on the leader's view of lost members, which this host's replica may not share.
         // A timeout leaves the change pending, and the next round sees it.
-        inFlight.add(
-                host.calls.change(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), TIMEOUT));
+        inFlight.add(host.calls.changeOnLeader(
+                move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), TIMEOUT));
     }
 
     private void dropEmptyHosts(PlacementConfig config, ClusterView view) {

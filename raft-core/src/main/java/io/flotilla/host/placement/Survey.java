@@ -55,9 +55,14 @@ final class Survey {
         this.timeout = timeout;
     }
 
+    /** Also asks hosts outside the configuration, on which a group may have been created. Call before {@link #ask}. */
+    void include(Collection<String> others) {
+        others.forEach(host -> asked.put(host, fetch(host, 0, new HostReport(), Long.MIN_VALUE)));
+    }
+
     /** Asks these hosts, then the members of their groups that were not asked yet. */
     CompletableFuture<ClusterView> ask(Collection<String> hosts) {
-        hosts.forEach(host -> asked.put(host, fetch(host, new HostReport(), Long.MIN_VALUE)));
+        hosts.forEach(host -> asked.put(host, fetch(host, version, new HostReport(), Long.MIN_VALUE)));
         return Futures.settled(asked.values())
                 .thenComposeAsync(
                         all -> {
@@ -78,15 +83,16 @@ final class Survey {
                         executor);
     }
 
-    private CompletableFuture<HostReport> fetch(String host, HostReport report, long firstGroup) {
+    private CompletableFuture<HostReport> fetch(
+            String host, long announcedVersion, HostReport report, long firstGroup) {
         byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(version)
+                .putLong(announcedVersion)
                 .putLong(firstGroup)
                 .array();
         return calls.call(host, SERVICE, request, timeout)
                 .thenComposeAsync(
                         page -> report.addPage(page)
-                                ? fetch(host, report, report.rows.lastKey() + 1)
+                                ? fetch(host, announcedVersion, report, report.rows.lastKey() + 1)
                                 : CompletableFuture.completedFuture(report),
                         executor);
     }
@@ -96,10 +102,8 @@ final class Survey {
         SortedMap<String, List<ReplicaKey>> missing = new TreeMap<>();
         groups.forEach((groupId, row) -> row.members().forEach(member -> {
             HostReport report = reports.get(member.hostId());
-            if (report != null
-                    && member.role() == MemberRole.VOTER
-                    && !member.lost()
-                    && !report.rows.containsKey(groupId)) {
+            if (report != null && member.role() == MemberRole.VOTER && !report.rows.containsKey(groupId)) {
+
                 missing.computeIfAbsent(member.hostId(), host -> new ArrayList<>())
                         .add(new ReplicaKey(groupId, member.replicaId()));
             }
