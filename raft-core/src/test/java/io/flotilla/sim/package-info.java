@@ -7,6 +7,8 @@
  * {@code Trials}. To add a workload: a class in {@code io.flotilla.sim.work}, put in by a
  * {@link io.flotilla.sim.Setup}; {@link io.flotilla.sim.Seeds} runs it.
  *
+ * <p>{@link io.flotilla.sim.fleet.FleetSimulation} covers placement and the life cycle of groups.
+ *
  * <p>A test that wants to say itself what happens, and judges it, puts its hosts on a {@link io.flotilla.sim.Stage}.
  */
 @NullMarked

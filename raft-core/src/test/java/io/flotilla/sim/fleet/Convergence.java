@@ -12,7 +12,6 @@ import io.flotilla.placement.Planner;
 import io.flotilla.sim.check.Invariant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -118,10 +117,6 @@ final class Convergence {
             if (cluster.isManaged(group) && leader != null) {
                 List<String> hosts =
                         leader.membership().all().values().stream().sorted().toList();
-                if (group.creation.members.values().stream().sorted().toList().equals(hosts)
-                        && Collections.disjoint(hosts, config.hosts().keySet())) {
-                    continue; // it was created on hosts that placement does not know
-                }
                 if (!isPlaced(config, group, hosts)) {
                     return group + " is on " + hosts + ", against " + config;
                 }

@@ -65,8 +65,10 @@ final class GroupOperations {
         GroupModel group = create();
         Map<String, Long> due = group.creation.dueAtMs;
         due.replaceAll((host, ms) -> cluster.nowMs() + cluster.numbers.pick(0, 0, 3000));
-        if (due.size() >= 3 && cluster.numbers.chance(30)) {
-            String skipped = cluster.pick(List.copyOf(due.keySet()));
+        String skipped = cluster.pick(List.copyOf(due.keySet()));
+        // A wiped host waits for all other initial members, so it cannot prompt the missing one to start.
+        boolean prompted = due.keySet().stream().anyMatch(id -> !id.equals(skipped) && !cluster.host(id).wasWiped);
+        if (due.size() >= 3 && prompted && cluster.numbers.chance(30)) {
             cluster.log("the operator of " + skipped + " never starts " + group);
             due.remove(skipped);
         }

@@ -4,16 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.sim.Campaign;
 import io.flotilla.sim.Quiet;
+import io.flotilla.sim.RunReport;
 import io.flotilla.sim.Scenario;
 import io.flotilla.sim.Setup;
 import io.flotilla.sim.Simulation;
+import io.flotilla.sim.fleet.FleetSimulation;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
  * The long form, run by {@code -Psim} alone: as many seeds as are asked for, or as fit the minutes, from {@code -Dsim.first} on (without it, from one that
- * the clock picks, so that campaigns do not repeat one another). Prints its figures, also when seeds fail.
+ * the clock picks, so that campaigns do not repeat one another). Prints its figures, also when seeds fail. Half of the seeds run the fleet
+ * simulation.
  */
 class SimulationCampaign {
     private static final long EVENTS = Long.getLong("sim.events", 20_000);
@@ -23,11 +26,17 @@ class SimulationCampaign {
         long first = Long.getLong("sim.first", TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis()) * 1_000);
         long maxNs = TimeUnit.MINUTES.toNanos(Long.getLong("sim.minutes", 10));
         try (Quiet quiet = new Quiet()) {
-            Campaign campaign = new Campaign(seed -> Simulation.run(scenario(seed)), 2);
+            Campaign campaign = new Campaign(SimulationCampaign::run, 2);
             Campaign.Result result = campaign.seeds(first, Long.getLong("sim.seeds", Long.MAX_VALUE / 2), maxNs);
             System.out.println("simulation from seed " + first + ", " + EVENTS + " events a seed, "
                     + Replay.versionAndCommit() + ": " + result);
             for (Campaign.Failure failure : result.failures()) {
+                if (isFleet(failure.seed())) {
+                    System.out.println(failure.cause().getMessage() + "\n  again: "
+                            + Replay.command("raft-core", "FleetSimulationTest#aSeedRepeatsItsRun") + " -Dsim.seed="
+                            + failure.seed());
+                    continue;
+                }
                 System.out.println(Replay.report(
                         scenario(failure.seed()),
                         failure.cause(),
@@ -41,6 +50,22 @@ class SimulationCampaign {
             assertThat(result.seeds()).as("seeds that were run").isPositive();
             assertThat(result.failures()).as("failed seeds").isEmpty();
         }
+    }
+
+    private static RunReport run(long seed) {
+        if (!isFleet(seed)) {
+            return Simulation.run(scenario(seed));
+        }
+        FleetSimulation fleet = new FleetSimulation(seed);
+        try {
+            return fleet.run();
+        } catch (RuntimeException | AssertionError e) {
+            throw new AssertionError(fleet.describe() + "\n" + e, e);
+        }
+    }
+
+    private static boolean isFleet(long seed) {
+        return Math.floorMod(seed, 4) >= 2;
     }
 
     private static boolean hasFeatures(long seed) {
