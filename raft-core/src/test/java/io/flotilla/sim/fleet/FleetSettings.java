@@ -6,6 +6,7 @@ import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
+import java.util.List;
 
 /**
  * The settings of one run, drawn from its seed.
@@ -27,7 +28,7 @@ record FleetSettings(
         long snapshotEntries) {
 
     static FleetSettings draw(SeededNumbers numbers) {
-        Theme theme = Theme.values()[(int) numbers.below(Theme.values().length)];
+        Theme theme = List.of(Theme.values()).get((int) numbers.below(Theme.values().length));
         int electionMs = (int) numbers.pick(300, 500, 1000);
         int groups = (int)
                 switch (theme) {
