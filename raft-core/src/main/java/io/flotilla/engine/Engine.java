@@ -276,6 +276,11 @@ public final class Engine {
         return metrics;
     }
 
+    /** Whether an invitation may be waiting behind long restores. */
+    public boolean hasQueuedRecoveries() {
+        return transfers.hasQueuedRecoveries();
+    }
+
     public DestroyedGroups destroyed() {
         return destroyed;
     }

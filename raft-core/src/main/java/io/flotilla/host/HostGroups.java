@@ -62,9 +62,12 @@ public final class HostGroups implements Groups {
         return catalog.removedReplica(key.groupId()) >= key.replicaId();
     }
 
-    /** The number of recorded replicas that are not started. */
-    public int stoppedCount() {
-        return catalog.count(groupId -> replicas.get(groupId) == null);
+    /** The lowest ids of the groups whose recorded replica is not started. */
+    public List<Long> stopped(int limit) {
+        return catalog.groupIds(groupId -> replicas.get(groupId) == null).stream()
+                .sorted()
+                .limit(limit)
+                .toList();
     }
 
     @Override
@@ -81,6 +84,7 @@ public final class HostGroups implements Groups {
                 }
             } catch (RuntimeException e) {
                 failures.put(groupId, Futures.typed(e));
+                lifecycle.onStartFailed(groupId, e);
             }
         }
         return failures;

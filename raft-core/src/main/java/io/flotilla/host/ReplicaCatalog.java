@@ -239,10 +239,11 @@ public final class ReplicaCatalog {
                 .toList();
     }
 
-    synchronized int count(LongPredicate groups) {
-        return (int) entries.values().stream()
-                .filter(entry -> groups.test(entry.group.groupId()))
-                .count();
+    synchronized List<Long> groupIds(LongPredicate wanted) {
+        return entries.values().stream()
+                .map(entry -> entry.group.groupId())
+                .filter(wanted::test)
+                .toList();
     }
 
     /** Whether some replica was added to a running group. */

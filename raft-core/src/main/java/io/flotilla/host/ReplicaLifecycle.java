@@ -140,14 +140,23 @@ public final class ReplicaLifecycle implements GroupEvents {
             synchronized (lock) {
                 if (slot.stopped == null) {
                     slots.remove(groupId);
-                    if (e instanceof FlotillaException.Unavailable && catalog.get(groupId) != null) {
-                        failures.onOpenFailed(groupId, String.valueOf(e.getMessage()));
-                    }
                 }
+            }
+            if (e instanceof FlotillaException.Unavailable) {
+                onStartFailed(groupId, e);
             }
             throw e;
         } finally {
             opened.complete(null);
+        }
+    }
+
+    /** Notes why a recorded replica did not start, unless another start or a stop is in progress. */
+    void onStartFailed(long groupId, Throwable cause) {
+        synchronized (lock) {
+            if (!slots.containsKey(groupId) && catalog.get(groupId) != null) {
+                failures.onOpenFailed(groupId, String.valueOf(cause.getMessage()));
+            }
         }
     }
 

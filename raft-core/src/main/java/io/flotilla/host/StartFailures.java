@@ -15,6 +15,8 @@ public final class StartFailures {
     /** A leader repeats its invitation with every heartbeat. After this long without one, it has given up. */
     private static final long WITHDRAWN_NS = 10_000_000_000L;
 
+    private static final long RECENT_NS = 2_000_000_000L;
+
     private static final class Join {
         String reason = "";
         int failures;
@@ -28,13 +30,17 @@ public final class StartFailures {
     /** By group: why a recorded replica has no state machine. */
     private final SortedMap<Long, String> recorded = new TreeMap<>();
 
+    private long lastInvitationNs;
+
     StartFailures(Clock clock) {
         this.clock = clock;
+        this.lastInvitationNs = clock.nanoTime() - RECENT_NS;
     }
 
     /** Notes an invitation. Returns false while the pause after a failed join lasts. */
     synchronized boolean mayJoin(long groupId) {
         forgetWithdrawn();
+        lastInvitationNs = clock.nanoTime();
         Join join = joins.remove(groupId);
         if (join == null) {
             return true;
@@ -42,6 +48,11 @@ public final class StartFailures {
         join.invitedAtNs = clock.nanoTime();
         joins.put(groupId, join);
         return join.invitedAtNs - join.retryAtNs >= 0;
+    }
+
+    /** Whether some invitation was handled recently, which shows that they are not stuck behind long restores. */
+    public synchronized boolean handlesInvitations() {
+        return clock.nanoTime() - lastInvitationNs < RECENT_NS;
     }
 
     /** Returns whether the reason is new, so that a repeated failure is logged once. */

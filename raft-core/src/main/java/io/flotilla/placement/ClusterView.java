@@ -28,16 +28,24 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param acceptsLeaders false if it is down or draining, or its log store is full or stalled
      * @param downFor for how long the metadata leader has seen it down; zero in views from other hosts
      * @param acceptsReplicas false if it is down, or its log store is full or stalled
-     * @param stoppedReplicas the number of replicas that it stores but does not run, and so does not report
+     * @param stoppedGroups the groups whose replica it stores but does not run, in ascending order; at most the first
+     *     {@value #MAX_STOPPED_GROUPS}
      */
     public record Host(
-            boolean up, boolean acceptsLeaders, Duration downFor, boolean acceptsReplicas, int stoppedReplicas) {
+            boolean up, boolean acceptsLeaders, Duration downFor, boolean acceptsReplicas, List<Long> stoppedGroups) {
+        /** The limit on {@link #stoppedGroups}. */
+        public static final int MAX_STOPPED_GROUPS = 4096;
+
         /** A healthy host. */
         public static final Host UP = new Host(true, true, Duration.ZERO);
 
+        public Host {
+            stoppedGroups = List.copyOf(stoppedGroups);
+        }
+
         /** Creates a host that accepts replicas if it is up, and runs all that it stores. */
         public Host(boolean up, boolean acceptsLeaders, Duration downFor) {
-            this(up, acceptsLeaders, downFor, up, 0);
+            this(up, acceptsLeaders, downFor, up, List.of());
         }
 
         /** Returns a host that has been down for this long. */
@@ -56,6 +64,16 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
             long groupId, String leader, long term, long membershipIndex, long commitIndex, List<Replica> replicas) {
         public Group {
             replicas = List.copyOf(replicas);
+        }
+
+        /** Returns why the leader cannot carry out a change; empty if there is no leader, or no reason is known. */
+        public String leaderProblem() {
+            return replicas.stream()
+                    .filter(replica -> replica.state() == ReplicaRole.LEADER
+                            && replica.hostId().equals(leader))
+                    .map(Replica::problem)
+                    .findFirst()
+                    .orElse("");
         }
 
         /** Returns whether a membership change is in progress. */

@@ -9,7 +9,7 @@ final class PlannedGroup {
     final ClusterView.Group observed;
     /** The hosts that are to be its voters. */
     final List<PlannedHost> hosts = new ArrayList<>();
-    /** The hosts that have deleted their replica. It must leave the group before they can get a new one. */
+    /** The hosts whose replica is deleted, or cannot join. It must leave the group before they can get a new one. */
     final List<PlannedHost> barred = new ArrayList<>(0);
     /** The most urgent reason for which it was changed; null if it was not. */
     Move.@Nullable Reason reason;

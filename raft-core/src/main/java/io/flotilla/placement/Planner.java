@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes the moves that bring a cluster in line with its configuration. It is a pure function.
  *
- * <p>It leaves alone groups that have no leader, are already moving, or have permanent learners or witnesses. It plans
+ * <p>It leaves alone groups that have no working leader, are already moving, or have permanent learners or witnesses. It plans
  * leadership transfers only when no replica has to move. A balanced cluster yields no move.
  */
 public final class Planner {
@@ -99,10 +99,12 @@ public final class Planner {
     private void load(ClusterView.Group observed) {
         PlannedGroup group = new PlannedGroup(observed);
         boolean stalled = observed.isMoving() && isStalled(observed);
-        boolean changeable = !observed.leader().isEmpty() && (stalled || !observed.isMoving());
+        boolean changeable =
+                !observed.leader().isEmpty() && observed.leaderProblem().isEmpty() && (stalled || !observed.isMoving());
         for (ClusterView.Replica replica : observed.replicas()) {
             changeable &= replica.target() == MemberRole.VOTER || replica.target() == MemberRole.LEAVING;
-            if (replica.state() == ReplicaRole.REMOVED) {
+            if (replica.state() == ReplicaRole.REMOVED
+                    || (stalled && replica.isJoining() && replica.blockedFor().compareTo(STALLED) >= 0)) {
                 group.barred.add(host(replica.hostId()));
                 group.changedFor(Move.Reason.REPLICAS);
             } else if ((stalled ? replica.role() : replica.target()) == MemberRole.VOTER) {
@@ -234,7 +236,8 @@ public final class Planner {
         long working = group.hosts.stream()
                 .filter(host -> to.contains(host.id) && group.worksOn(host))
                 .count();
-        if (differs && 2 * working > to.size()) {
+        boolean cancels = observed.isMoving() && from.equals(to);
+        if (differs && (cancels || 2 * working > to.size())) {
             moves.add(new Move(observed.groupId(), observed.membershipIndex(), reason, from, to));
         }
     }

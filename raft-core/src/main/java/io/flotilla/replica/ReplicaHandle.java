@@ -51,6 +51,8 @@ public final class ReplicaHandle {
     private volatile @Nullable SnapshotRecord snapshot;
 
     private volatile long fetchedBytes;
+    /** Why the latest attempt to take or to fetch a snapshot failed; null if it did not. */
+    private volatile @Nullable String snapshotFailure;
     /** Told the group id after a change of status, membership, snapshot or first index. Set before the replica starts. */
     private LongConsumer watcher = groupId -> {};
 
@@ -118,6 +120,14 @@ public final class ReplicaHandle {
     /** Bytes received so far of the snapshot that was last fetched from another host. */
     public long fetchedBytes() {
         return fetchedBytes;
+    }
+
+    public @Nullable String snapshotFailure() {
+        return snapshotFailure;
+    }
+
+    public void publishSnapshotFailure(@Nullable String reason) {
+        snapshotFailure = reason;
     }
 
     public void publishFetched(long bytes) {

@@ -290,6 +290,7 @@ final class Snapshots {
         }
         notBeforeNs = nowNs + (RETRY_NS << Math.min(failures, MAX_DOUBLINGS));
         failures++;
+        handle.publishSnapshotFailure("a snapshot cannot be taken: " + failure.getMessage());
         LOG.warn("{} snapshot failed; the log is not compacted: {}", replica.key(), failure.getMessage());
         fail(
                 task.callers,
@@ -301,6 +302,7 @@ final class Snapshots {
     void onRecorded(SaveTask task, SnapshotRecord record) {
         underWay = null;
         failures = 0;
+        handle.publishSnapshotFailure(null);
         damaged = null;
         savedBytes = task.appliedBytes;
         handle.publishSnapshot(record);

@@ -170,6 +170,7 @@ public final class SnapshotFetcher {
             }
         } else if (download.file.header() == null) {
             download.onProgress();
+            replica.handle().publishSnapshotFailure(null);
             var unused = transfers.taken().take(slotOf(replica), timers.nowNs());
             askForNext(download);
         } else {
@@ -190,6 +191,7 @@ public final class SnapshotFetcher {
             forget(download);
         } else {
             byGroup.remove(offer.groupId());
+            replica.handle().publishSnapshotFailure(null);
             transfers.taken().give(slotOf(replica));
             SnapshotRecord record = new SnapshotRecord(
                     header.groupId(),
@@ -222,6 +224,7 @@ public final class SnapshotFetcher {
         download.rest(spoiled, timers.nowNs());
         transfers.taken().give(slotOf(replica));
         replica.note("needs a snapshot; retrying the transfer: " + why);
+        replica.handle().publishSnapshotFailure("the snapshot cannot be fetched: " + why);
         LOG.warn("{} snapshot transfer failed and will be retried: {}", replica.key(), why);
     }
 
@@ -247,6 +250,7 @@ public final class SnapshotFetcher {
         if (byGroup.remove(download.offer().groupId(), download)) {
             transfers.taken().give(slotOf(download.replica));
             download.replica.note(null);
+            download.replica.handle().publishSnapshotFailure(null);
         }
         transfers.run(() -> {
             download.clear();

@@ -81,4 +81,9 @@ public final class SnapshotTransfers {
         boolean ended = recoveries.stop(timeoutMs, cause);
         return files.stop(timeoutMs, cause) && ended;
     }
+
+    /** Whether restores or invitations wait for a thread. */
+    public boolean hasQueuedRecoveries() {
+        return recoveries.waiting() > 0;
+    }
 }

@@ -8,6 +8,7 @@ import io.flotilla.host.HostStatus;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
+import io.flotilla.placement.ClusterView;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
 import java.io.ByteArrayInputStream;
@@ -31,7 +32,7 @@ import java.util.TreeMap;
  */
 final class HostReport {
     private static final int PAGE_BYTES = 512 << 10;
-    /** With these two limits, the problems add at most 160 KiB to a page. */
+    /** With these two limits, the problems add less than 400 KiB to a page. */
     private static final int MAX_PROBLEMS = 256;
 
     private static final int MAX_PROBLEM_CHARS = 200;
@@ -52,7 +53,9 @@ final class HostReport {
     final TreeMap<Long, Row> rows = new TreeMap<>();
 
     boolean acceptsLeaders;
-    int stoppedReplicas;
+    final List<Long> stoppedGroups = new ArrayList<>();
+    /** By group id: why a leader here cannot take the snapshot that a new member may need. */
+    final Map<Long, String> snapshotProblems = new TreeMap<>();
     /** What keeps all its replicas from making progress; empty if nothing does. */
     String storeProblem = "";
 
@@ -97,18 +100,39 @@ final class HostReport {
             throws IOException {
         boolean stalled = host.engine.commitUnderWayMs() >= HostStatus.SLOW_COMMIT_MS;
         out.writeUTF(host.engine.isStoreFull() ? "the disk is full" : stalled ? "the log store has stalled" : "");
-        out.writeInt(host.groups.stoppedCount());
+        List<Long> stopped = host.groups.stopped(ClusterView.Host.MAX_STOPPED_GROUPS);
+        out.writeInt(stopped.size());
+        for (long groupId : stopped) {
+            out.writeLong(groupId);
+        }
         Map<Long, String> problems = new LinkedHashMap<>();
+        Map<Long, String> leaderProblems = new TreeMap<>();
         host.lifecycle.opening().forEach(group -> problems.put(group, ""));
         problems.putAll(host.lifecycle.failures().ofJoins());
         problems.putAll(host.lifecycle.failures().ofRecorded());
         for (ReplicaHandle handle : replicas) {
             ReplicaStatus status = handle.status();
-            if (status.hasFailed() || handle.isStuck() || (status.role().equals("learner") && !status.isReady())) {
+            boolean learner = status.role().equals("learner");
+            String snapshotFailure = handle.snapshotFailure();
+            if (status.hasFailed() || handle.isStuck() || (learner && !status.isReady())) {
                 problems.put(handle.config().groupId(), handle.words());
+            } else if (snapshotFailure != null && learner) {
+                problems.put(handle.config().groupId(), snapshotFailure);
+            } else if (snapshotFailure != null
+                    && status.role().equals("leader")
+                    && status.membership().isChanging()) {
+                leaderProblems.put(handle.config().groupId(), snapshotFailure);
             }
         }
-        out.writeInt(problems.size());
+        boolean backlog =
+                host.engine.hasQueuedRecoveries() && !host.lifecycle.failures().handlesInvitations();
+        out.writeBoolean(problems.size() <= MAX_PROBLEMS && !backlog);
+        write(out, problems);
+        write(out, leaderProblems);
+    }
+
+    private static void write(DataOutputStream out, Map<Long, String> problems) throws IOException {
+        out.writeInt(Math.min(problems.size(), MAX_PROBLEMS));
         for (Map.Entry<Long, String> problem :
                 problems.entrySet().stream().limit(MAX_PROBLEMS).toList()) {
             out.writeLong(problem.getKey());
@@ -119,10 +143,16 @@ final class HostReport {
 
     private void readProblems(DataInputStream in) throws IOException {
         storeProblem = in.readUTF();
-        stoppedReplicas = in.readInt();
-        int count = in.readInt();
-        listsAllProblems = count <= MAX_PROBLEMS;
-        for (int left = Math.min(count, MAX_PROBLEMS); left > 0; left--) {
+        for (int left = in.readInt(); left > 0; left--) {
+            stoppedGroups.add(in.readLong());
+        }
+        listsAllProblems = in.readBoolean();
+        read(in, problems);
+        read(in, snapshotProblems);
+    }
+
+    private static void read(DataInputStream in, Map<Long, String> problems) throws IOException {
+        for (int left = in.readInt(); left > 0; left--) {
             problems.put(in.readLong(), in.readUTF());
         }
     }

@@ -1,7 +1,9 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.ReplicaRole;
 import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.Move;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.placement.Planner;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Obstacles {
     private static final int MAX_LINES = 20;
+    private static final long REMEMBER_FAILURE_NS = Duration.ofHours(1).toNanos();
 
     private record Member(long groupId, String hostId) {}
 
@@ -32,14 +36,24 @@ final class Obstacles {
     private final Map<String, Long> downSinceNs = new TreeMap<>();
     private Map<Member, Long> blockedSinceNs = new TreeMap<>(ORDER);
 
+    /** The blocked members whose host has been paused for them. */
+    private final Set<Member> blamed = new TreeSet<>(ORDER);
+    /** By group id: when a new member last failed to join. */
+    private final Map<Long, Long> failedAtNs = new TreeMap<>();
+
     /** Records a new view, and returns it with the durations and pauses filled in. */
-    ClusterView update(ClusterView view, long nowNs) {
+    ClusterView update(PlacementConfig config, ClusterView view, long nowNs) {
         Map<Member, Long> blocked = new TreeMap<>(ORDER);
         List<ClusterView.Group> groups = view.groups().stream()
                 .map(group ->
                         group.isMoving() && !group.leader().isEmpty() ? withDurations(group, blocked, nowNs) : group)
                 .toList();
         blockedSinceNs = blocked;
+        blamed.retainAll(blocked.keySet());
+        failedAtNs.values().removeIf(atNs -> nowNs - atNs > REMEMBER_FAILURE_NS);
+        groups.stream()
+                .filter(group -> group.isMoving() && isChangeable(group, config))
+                .forEach(group -> blame(group, nowNs));
         downSinceNs
                 .keySet()
                 .removeIf(
@@ -51,7 +65,7 @@ final class Obstacles {
                         state.acceptsLeaders() && !leaders.isPaused(id, nowNs),
                         Duration.ZERO,
                         state.acceptsReplicas() && !replicas.isPaused(id, nowNs),
-                        state.stoppedReplicas())
+                        state.stoppedGroups())
                 : ClusterView.Host.down(Duration.ofNanos(nowNs - downSinceNs.computeIfAbsent(id, key -> nowNs))));
         return new ClusterView(hosts, groups);
     }
@@ -65,9 +79,6 @@ final class Obstacles {
                 long sinceNs = blockedSinceNs.getOrDefault(member, nowNs);
                 blocked.put(member, sinceNs);
                 blockedFor = Duration.ofNanos(nowNs - sinceNs);
-            }
-            if (replica.isJoining() && blockedFor.compareTo(Planner.STALLED) >= 0) {
-                replicas.onFailure(replica.hostId(), name(group) + " could not join it: " + replica.problem(), nowNs);
             }
             members.add(new ClusterView.Replica(
                     replica.hostId(),
@@ -83,6 +94,39 @@ final class Obstacles {
                 group.groupId(), group.leader(), group.term(), group.membershipIndex(), group.commitIndex(), members);
     }
 
+    private static boolean isChangeable(ClusterView.Group group, PlacementConfig config) {
+        return (config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP)
+                && group.leaderProblem().isEmpty()
+                && group.replicas().stream()
+                        .allMatch(replica ->
+                                replica.target() == MemberRole.VOTER || replica.target() == MemberRole.LEAVING);
+    }
+
+    /** Pauses the host of a blocked new member, once for each attempt. */
+    private void blame(ClusterView.Group group, long nowNs) {
+        for (ClusterView.Replica replica : group.replicas()) {
+            if (replica.isJoining()
+                    && replica.blockedFor().compareTo(Planner.STALLED) >= 0
+                    && blamed.add(new Member(group.groupId(), replica.hostId()))) {
+                replicas.onFailure(replica.hostId(), name(group) + " could not join it: " + replica.problem(), nowNs);
+                failedAtNs.put(group.groupId(), nowNs);
+            }
+        }
+    }
+
+    /** Puts new moves of groups that failed to join last, the latest failure at the end, so that they starve no others. */
+    List<Move> order(List<Move> moves, ClusterView view, long nowNs) {
+        if (failedAtNs.isEmpty()) {
+            return moves;
+        }
+        Map<Long, Long> ageNs = new TreeMap<>();
+        failedAtNs.forEach((groupId, atNs) -> ageNs.put(groupId, nowNs - atNs));
+        view.groups().stream().filter(ClusterView.Group::isMoving).forEach(group -> ageNs.remove(group.groupId()));
+        return moves.stream()
+                .sorted(Comparator.comparingLong(move -> -ageNs.getOrDefault(move.groupId(), Long.MAX_VALUE)))
+                .toList();
+    }
+
     /** A transfer blocks its group's writes while it lasts, so one that has failed is not repeated at once. */
     void onTransferFailed(String hostId, long nowNs) {
         leaders.onFailure(hostId, "", nowNs);
@@ -93,12 +137,19 @@ final class Obstacles {
         leaders.clear();
         downSinceNs.clear();
         blockedSinceNs.clear();
+        blamed.clear();
+        failedAtNs.clear();
     }
 
     /** Why the change in progress cannot finish; null if nothing is known to prevent it. */
     static @Nullable String ofMove(ClusterView.Group group, ClusterView view) {
         if (group.leader().isEmpty()) {
             return "the group has no leader";
+        }
+        for (ClusterView.Replica replica : group.replicas()) {
+            if (replica.state() == ReplicaRole.LEADER && ofReplica(replica, view) != null) {
+                return ofReplica(replica, view);
+            }
         }
         int margin = 0;
         String missing = null;
@@ -137,6 +188,9 @@ final class Obstacles {
                 lines.add("placement gives host " + hostId + " no new replicas for now, because " + reason);
             }
         }
+        new Departures(config, view)
+                .kept()
+                .forEach((hostId, reason) -> lines.add("placement keeps leaving host " + hostId + ": " + reason));
         for (ClusterView.Group group : view.groups()) {
             String reason = group.isMoving()
                     ? ofMove(group, view)
@@ -174,6 +228,9 @@ final class Obstacles {
         }
         if (group.replicas().stream().anyMatch(replica -> replica.role() != MemberRole.VOTER)) {
             return need + ", but has learners or witnesses; change its members yourself";
+        }
+        if (!group.leaderProblem().isEmpty()) {
+            return need + ", but on its leader's host " + group.leader() + ", " + group.leaderProblem();
         }
         List<String> unable = view.hosts().entrySet().stream()
                 .filter(host -> config.hosts().containsKey(host.getKey())

@@ -123,8 +123,8 @@ final class PlacementDriver implements EngineAgent {
                 || !observed.view.hosts().keySet().containsAll(config.hosts().keySet())) {
             return;
         }
-        ClusterView view = obstacles.update(observed.view, nowNs);
-        List<Move> moves = Planner.plan(config, view);
+        ClusterView view = obstacles.update(config, observed.view, nowNs);
+        List<Move> moves = obstacles.order(Planner.plan(config, view), view, nowNs);
         Set<Long> planned = new TreeSet<>();
         moves.stream().filter(move -> move.reason() != Move.Reason.LEADER).forEach(move -> planned.add(move.groupId()));
         placement.publishProblems(obstacles.describe(config, view, planned, nowNs));
@@ -189,28 +189,7 @@ final class PlacementDriver implements EngineAgent {
     }
 
     private void dropEmptyHosts(PlacementConfig config, ClusterView view) {
-        Set<String> empty = new TreeSet<>();
-        config.hosts().forEach((id, each) -> {
-            if (each.leaving()) {
-                empty.add(id);
-            }
-        });
-        List<ClusterView.Group> managed = view.groups().stream()
-                .filter(group -> config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP)
-                .toList();
-        // Until the end of a change is committed, the group may still need the members that it removes.
-        if (managed.stream().anyMatch(group -> !group.isMoving() && group.commitIndex() < group.membershipIndex())) {
-            return;
-        }
-        // A group without a known leader may not exist yet, or may have moved to a host that does not report it.
-        if (managed.stream().filter(group -> !group.leader().isEmpty()).count() <= config.groups()) {
-            view.hosts().forEach((id, state) -> {
-                if (!state.up() || state.stoppedReplicas() > 0) {
-                    empty.remove(id);
-                }
-            });
-        }
-        view.groups().forEach(group -> group.replicas().forEach(replica -> empty.remove(replica.hostId())));
+        Set<String> empty = new Departures(config, view).droppable();
         if (!empty.isEmpty()) {
             Map<String, PlacementConfig.Host> remaining = new TreeMap<>(config.hosts());
             remaining.keySet().removeAll(empty);

@@ -136,7 +136,7 @@ final class Survey {
                         report.acceptsLeaders,
                         Duration.ZERO,
                         report.storeProblem.isEmpty(),
-                        report.stoppedReplicas)));
+                        report.stoppedGroups)));
         return new ClusterView(
                 hosts,
                 groups.entrySet().stream()
@@ -159,7 +159,9 @@ final class Survey {
                     member.lost(),
                     gone ? ReplicaRole.REMOVED : own == null ? null : own.state(),
                     own == null ? 0 : own.appliedIndex(),
-                    gone ? "the replica was deleted" : report == null ? "" : report.problem(groupId, own != null),
+                    gone
+                            ? "the replica was deleted"
+                            : report == null ? "" : problem(groupId, best, report, own != null),
                     Duration.ZERO));
             if (best.state() == ReplicaRole.LEADER && best.replicaId() == member.replicaId()) {
                 leader = member.hostId();
@@ -167,5 +169,22 @@ final class Survey {
         }
         return new ClusterView.Group(
                 groupId, leader, best.term(), best.membershipIndex(), best.commitIndex(), replicas);
+    }
+
+    private String problem(long groupId, HostReport.Row best, HostReport report, boolean running) {
+        String own = report.problem(groupId, running);
+        String snapshot = report.snapshotProblems.get(groupId);
+        return own.isEmpty()
+                        && snapshot != null
+                        && best.members().stream().anyMatch(member -> isEmptyLearner(groupId, member))
+                ? snapshot
+                : own;
+    }
+
+    /** Whether a new member runs, but has received neither entries nor a snapshot. */
+    private boolean isEmptyLearner(long groupId, HostReport.Peer member) {
+        HostReport report = reports.get(member.hostId());
+        HostReport.Row row = report == null ? null : report.rows.get(groupId);
+        return member.role() == MemberRole.LEARNER && row != null && row.commitIndex() == 0;
     }
 }

@@ -1,0 +1,76 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.PlacementConfig;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which leaving hosts no group needs any more, so that they can be dropped from the configuration. */
+final class Departures {
+    private final Set<String> droppable = new TreeSet<>();
+    private final SortedMap<String, String> kept = new TreeMap<>();
+
+    Departures(PlacementConfig config, ClusterView view) {
+        config.hosts().forEach((id, host) -> {
+            if (host.leaving()) {
+                droppable.add(id);
+            }
+        });
+        if (droppable.isEmpty()) {
+            return;
+        }
+        Set<Long> led = new TreeSet<>();
+        boolean uncommitted = false;
+        for (ClusterView.Group group : view.groups()) {
+            group.replicas().forEach(replica -> droppable.remove(replica.hostId()));
+            if (!group.leader().isEmpty()) {
+                led.add(group.groupId());
+            }
+            // Until the end of a change is committed, the group may still need the members that it removes.
+            uncommitted |= !group.isMoving() && group.commitIndex() < group.membershipIndex();
+        }
+        for (String id : droppable) {
+            String reason = mayHoldAGroup(config, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
+            if (reason != null) {
+                kept.put(id, reason);
+            }
+        }
+        droppable.removeAll(kept.keySet());
+        if (uncommitted) {
+            droppable.clear();
+        }
+    }
+
+    /** Only a group's leader can show that a host that does not report its replica is not needed. */
+    private static @Nullable String mayHoldAGroup(PlacementConfig config, ClusterView.Host host, Set<Long> led) {
+        if (!host.up()) {
+            long unknown =
+                    config.groups() - led.stream().filter(config::manages).count();
+            return unknown == 0
+                    ? null
+                    : "it is down, and may hold one of " + unknown
+                            + " managed groups that have no leader or do not exist; start it once, even with an empty directory";
+        }
+        if (host.stoppedGroups().size() >= ClusterView.Host.MAX_STOPPED_GROUPS) {
+            return "it has at least " + ClusterView.Host.MAX_STOPPED_GROUPS + " stopped replicas; start or delete them";
+        }
+        return host.stoppedGroups().stream()
+                .filter(group -> !led.contains(group))
+                .findFirst()
+                .map(group -> "its replica of group " + group
+                        + " is stopped, and the group has no leader; start or delete the replica")
+                .orElse(null);
+    }
+
+    Set<String> droppable() {
+        return droppable;
+    }
+
+    /** By host: why it stays although no known membership includes it. */
+    SortedMap<String, String> kept() {
+        return kept;
+    }
+}
