@@ -145,6 +145,9 @@ public final class LocalNode {
         host.warnings()
                 .forEach(message ->
                         warn.accept(message, "replace the node's TLS files; they are reloaded without a restart"));
+        host.health().problems().stream()
+                .filter(problem -> problem.startsWith("placement "))
+                .forEach(problem -> warn.accept(problem, "fix the cause; placement then continues by itself"));
         return warnings;
     }
 }

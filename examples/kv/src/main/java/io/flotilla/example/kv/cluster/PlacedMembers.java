@@ -89,6 +89,9 @@ public final class PlacedMembers {
         if (!view.hosts().getOrDefault(id, ClusterView.Host.down(Duration.ZERO)).up()) {
             return MemberChange.underWay("waits for " + id, "it is not connected yet");
         }
+        if (!view.hosts().getOrDefault(id, ClusterView.Host.UP).acceptsReplicas()) {
+            return MemberChange.underWay("waits for " + id, "its disk is full or stalled");
+        }
         boolean moving = view.groups().stream()
                         .flatMap(group -> group.replicas().stream())
                         .anyMatch(replica -> replica.hostId().equals(id) && (replica.isMoving() || replica.lost()))

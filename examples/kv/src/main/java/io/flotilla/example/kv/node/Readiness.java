@@ -133,7 +133,7 @@ public final class Readiness implements AutoCloseable {
         }
         // A replica that is moving here, or the metadata group, does not keep this node from serving.
         boolean excused = placed
-                && !hasFullDisk(health)
+                && !hasFullOrStalledDisk(health)
                 && local.stream()
                         .allMatch(group -> host.reads().hasActiveVoter(group.groupId())
                                 || !group.membership().voters().containsKey(group.replicaId())
@@ -141,8 +141,10 @@ public final class Readiness implements AutoCloseable {
         return health.ready() || excused ? replicas.faults() : String.join("; ", health.problems());
     }
 
-    private static boolean hasFullDisk(HostHealth health) {
-        return health.problems().stream().anyMatch(problem -> problem.contains("is full"));
+    private static boolean hasFullOrStalledDisk(HostHealth health) {
+        return health.problems().stream()
+                .anyMatch(problem ->
+                        problem.contains("is full") || problem.startsWith("a log store commit has been running"));
     }
 
     /** What an operator has to do, if anything; ends with a space. */
