@@ -33,6 +33,7 @@ enum Action {
     WIPE,
     PAUSE,
     STALL_DISK,
+    FILL_DISK,
     SLOW_RESTORE,
     FAIL_RESTORE,
     FAIL_OPEN,

@@ -74,9 +74,10 @@ final class Clients {
                 },
                 failure -> {
                     group.history.onFailed(commandId, failure);
-                    // The load is far below every limit.
+                    // The load is far below every limit but that of a full disk.
                     cluster.require(
-                            !(failure instanceof FlotillaException.Busy),
+                            !(failure instanceof FlotillaException.Busy)
+                                    || String.valueOf(failure.getMessage()).contains("disk"),
                             Invariant.BOUNDED,
                             () -> host + " refuses a proposal: " + failure.getMessage());
                     then.accept(failure);

@@ -40,6 +40,7 @@ final class FleetHost {
     private @Nullable NodeHost node;
     private boolean closing;
     private long stalledUntilMs;
+    private long fullUntilMs;
 
     FleetHost(Cluster cluster, int number) {
         this.cluster = cluster;
@@ -161,6 +162,7 @@ final class FleetHost {
         node = null;
         process++;
         pending.clear();
+        freeDisk();
         stalledUntilMs = 0;
     }
 
@@ -195,6 +197,29 @@ final class FleetHost {
         }
     }
 
+    /** Fills the disk of the snapshots, and if {@code withLog} is set that of the log store too. */
+    void fillDisk(boolean withLog, long ms) {
+        if (isUp()) {
+            cluster.log("fill the " + (withLog ? "disks" : "snapshot disk") + " of " + id + " for " + ms + " ms");
+            cluster.reach("disk filled");
+            cluster.stage.disk(id).setFull(withLog);
+            cluster.stage.snapshots(id).setFull(true);
+            long untilMs = cluster.nowMs() + ms;
+            fullUntilMs = untilMs;
+            cluster.after(ms, () -> {
+                if (fullUntilMs == untilMs) {
+                    freeDisk();
+                }
+            });
+        }
+    }
+
+    /** Also called when the process ends: the operator frees space before starting it again. */
+    private void freeDisk() {
+        cluster.stage.disk(id).setFull(false);
+        cluster.stage.snapshots(id).setFull(false);
+    }
+
     private void resumeDisk() {
         if (stalledUntilMs != 0) {
             stalledUntilMs = 0;
@@ -205,6 +230,7 @@ final class FleetHost {
     /** Ends all faults of this host, and opens it if it is down. */
     void heal() {
         resumeDisk();
+        freeDisk();
         application.heal();
         stoppedUntilMs.clear();
         open(0);

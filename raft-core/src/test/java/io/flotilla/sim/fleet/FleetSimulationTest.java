@@ -36,6 +36,7 @@ class FleetSimulationTest {
                 "configure succeeded",
                 "deleteReplica succeeded",
                 "destroy succeeded",
+                "disk filled",
                 "drain succeeded",
                 "group restored",
                 "host dropped",

@@ -142,6 +142,7 @@ final class Generator {
             case CRASH -> faults.crash(host);
             case WIPE -> faults.wipe(host);
             case PAUSE -> host.pause(faults.drawMs() / 3);
+            case FILL_DISK -> host.fillDisk(cluster.numbers.chance(50), faults.drawMs());
             case STALL_DISK -> host.stallDisk(faults.drawMs());
             case SLOW_RESTORE -> application.slowUntilMs = faults.breakApplication(host, action);
             case FAIL_RESTORE -> application.failRestoreUntilMs = faults.breakApplication(host, action);

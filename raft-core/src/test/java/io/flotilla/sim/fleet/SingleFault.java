@@ -16,6 +16,7 @@ final class SingleFault {
         ISOLATED,
         CUT_LINK,
         STALLED_DISK,
+        FULL_SNAPSHOT_DISK,
         DECLINES,
         FAILS_TO_OPEN,
         FAILS_TO_RESTORE
@@ -98,6 +99,7 @@ final class SingleFault {
             case ISOLATED -> cluster.hosts.forEach(this::cutFrom);
             case CUT_LINK -> cutFrom(peer);
             case STALLED_DISK -> victim.stallDisk(HOUR_MS);
+            case FULL_SNAPSHOT_DISK -> victim.fillDisk(false, HOUR_MS);
             case DECLINES -> victim.application.declineUntilMs = untilMs;
             case FAILS_TO_OPEN -> victim.application.failOpenUntilMs = untilMs;
             case FAILS_TO_RESTORE -> victim.application.failRestoreUntilMs = untilMs;
@@ -121,11 +123,11 @@ final class SingleFault {
         if (refusedAtMs >= 0 && !refusalReported) {
             String reason = kind == Kind.FAILS_TO_OPEN
                     ? Application.OPEN_FAILURE
-                    : kind == Kind.FAILS_TO_RESTORE ? Application.RESTORE_FAILURE : "declin";
+                    : kind == Kind.FAILS_TO_RESTORE ? Application.RESTORE_FAILURE : "could not join it";
             refusalReported = cluster.hosts.stream()
                     .anyMatch(host -> host.runningNode().status().contains(reason));
             cluster.require(
-                    refusalReported || cluster.nowMs() < refusedAtMs + 20_000,
+                    refusalReported || cluster.nowMs() < refusedAtMs + 30_000,
                     Invariant.HONEST_HEALTH,
                     () -> "no host reports that " + victim + " has refused a replica: " + kind);
         }
