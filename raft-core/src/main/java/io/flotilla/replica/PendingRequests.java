@@ -252,7 +252,6 @@ final class PendingRequests {
                 var unused = proposal.whenComplete((result, cause) -> proposal.release());
                 services.serve(proposal);
             } else {
-                proposal.release();
                 changes.add(proposal); // a deposed leader may just have missed the first session
             }
         }
@@ -435,6 +434,7 @@ final class PendingRequests {
         all.addAll(reads.takeAll());
         all.addAll(indexedReads.take(Long.MAX_VALUE));
         all.addAll(changes.takeUnstarted());
+        changes.retryProposals();
         return all;
     }
 
