@@ -496,6 +496,7 @@ public final class ReplicaLifecycle implements GroupEvents {
                         .thenCompose(nothing -> cleanup.start(entry.key()))
                         .thenRun(() -> {
                             synchronized (lock) {
+                                engine.pins().initialStores().forget(groupId);
                                 slots.remove(groupId);
                             }
                         }),
