@@ -74,13 +74,15 @@ public final class HostEvents implements GroupEvents {
     }
 
     @Override
-    public boolean wasDeleted(long groupId) {
-        return catalog.isDone() && catalog.join().removedReplica(groupId) != 0;
+    public boolean wasDeleted(long groupId, long groupUid) {
+        return catalog.isDone() && catalog.join().wasRemoved(groupId, groupUid);
     }
 
     @Override
     public boolean isRecorded(long groupId) {
-        return !catalog.isDone() || catalog.join().get(groupId) != null || wasDeleted(groupId);
+        return !catalog.isDone()
+                || catalog.join().get(groupId) != null
+                || catalog.join().removedReplica(groupId) != 0;
     }
 
     @Override

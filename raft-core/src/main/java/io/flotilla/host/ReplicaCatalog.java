@@ -79,8 +79,8 @@ public final class ReplicaCatalog {
     private final List<ReplicaKey> uncleaned = new ArrayList<>();
 
     private final Long2ObjectHashMap<Entry> entries = new Long2ObjectHashMap<>();
-    /** By group: the highest replica id that was removed from this host. */
-    private final Map<Long, Long> removed = new TreeMap<>();
+    /** By group: the tombstone of the highest replica id that was removed from this host. */
+    private final Map<Long, RemovedRecord> removed = new TreeMap<>();
     /** Thousands of groups have few distinct initial memberships, so consecutive equal ones share one object. */
     private List<MembershipEntry> lastInitial = List.of();
 
@@ -98,7 +98,7 @@ public final class ReplicaCatalog {
                 entries.put(read.groupId(), entry);
             } else if (RecordKeys.isRemovedKey(key)) {
                 RemovedRecord tombstone = HostIdentity.decode(key, bytes, RemovedRecord.class);
-                removed.put(tombstone.groupId(), tombstone.replicaId());
+                removed.put(tombstone.groupId(), tombstone);
             } else if (RecordKeys.isCleanupKey(key)) {
                 RemovedRecord deleted = HostIdentity.decode(key, bytes, RemovedRecord.class);
                 uncleaned.add(new ReplicaKey(deleted.groupId(), deleted.replicaId()));
@@ -257,15 +257,24 @@ public final class ReplicaCatalog {
 
     /** The highest replica id of the group that was removed from this host; 0 if there is none. */
     synchronized long removedReplica(long groupId) {
-        return removed.getOrDefault(groupId, 0L);
+        RemovedRecord tombstone = removed.get(groupId);
+        return tombstone == null ? 0 : tombstone.replicaId();
+    }
+
+    /** Whether the tombstone of that group id belongs to the group with {@code groupUid}, and not to an earlier one. */
+    synchronized boolean wasRemoved(long groupId, long groupUid) {
+        RemovedRecord tombstone = removed.get(groupId);
+        return tombstone != null && tombstone.groupUid() == groupUid;
     }
 
     /** Replaces a replica by its tombstone. A newer replica of the group is not affected. */
     synchronized void onRemoved(ReplicaKey key) {
-        removed.merge(key.groupId(), key.replicaId(), Math::max);
         Entry entry = entries.get(key.groupId());
         if (entry != null && entry.key().equals(key)) {
             entries.remove(key.groupId());
+            if (key.replicaId() >= removedReplica(key.groupId())) {
+                removed.put(key.groupId(), new RemovedRecord(key.groupId(), key.replicaId(), entry.group.groupUid()));
+            }
         }
     }
 

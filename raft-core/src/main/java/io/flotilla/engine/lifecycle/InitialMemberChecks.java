@@ -70,7 +70,7 @@ public final class InitialMemberChecks {
         }
         GroupEvents.Origin origin = events.originOf(query.groupId());
         boolean isInitialMember = origin != null && origin.initialMembers() != null;
-        if (!isInitialMember && first != query.store() && events.wasDeleted(query.groupId())) {
+        if (!isInitialMember && first != query.store() && events.wasDeleted(query.groupId(), query.groupUid())) {
             answer(query, host, Verdict.DELETED, null);
         }
         if (origin != null && origin.groupUid() == query.groupUid()) {

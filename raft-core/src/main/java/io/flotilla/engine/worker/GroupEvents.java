@@ -55,8 +55,8 @@ public interface GroupEvents {
         return null;
     }
 
-    /** Whether this host has deleted a replica of the group. Called on the step worker. */
-    default boolean wasDeleted(long groupId) {
+    /** Whether this host has deleted a replica of the group with that uid. Called on the step worker. */
+    default boolean wasDeleted(long groupId, long groupUid) {
         return false;
     }
 
