@@ -51,6 +51,7 @@ public final class HostAssembly {
     public final HostReads reads;
     public final HostStatus status;
     public final HostCallRouter hostCalls;
+    public final InactiveMembers inactiveMembers;
     public final @Nullable HostPlacement placement;
 
     private final NodeHostConfig config;
@@ -82,8 +83,14 @@ public final class HostAssembly {
             this.requests = new RequestAdmission(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
             this.hostCalls = new HostCallRouter(engine, requests);
+            this.inactiveMembers = new InactiveMembers(this, hostCalls, catalog, config.resolver() != null);
             this.groups = new HostGroups(
-                    catalog, replicas, lifecycle, calls, new ConsistencyChecks(engine, requests, calls, hostCalls));
+                    catalog,
+                    replicas,
+                    lifecycle,
+                    calls,
+                    inactiveMembers,
+                    new ConsistencyChecks(engine, requests, calls, hostCalls));
             this.reads = new HostReads(requests, calls, store);
             this.status =
                     new HostStatus(config.hostId(), engine, transport, lifecycle, replicas, this::placementProblems);

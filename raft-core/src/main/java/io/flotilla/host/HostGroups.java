@@ -9,7 +9,6 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEdit;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.EngineThreads;
@@ -31,6 +30,7 @@ public final class HostGroups implements Groups {
     private final ReplicaRegistry replicas;
     private final ReplicaLifecycle lifecycle;
     private final GroupCalls calls;
+    private final InactiveMembers inactiveMembers;
     private final ConsistencyChecks checks;
 
     HostGroups(
@@ -38,12 +38,14 @@ public final class HostGroups implements Groups {
             ReplicaRegistry replicas,
             ReplicaLifecycle lifecycle,
             GroupCalls calls,
+            InactiveMembers inactiveMembers,
             ConsistencyChecks checks) {
         this.checks = checks;
         this.catalog = catalog;
         this.replicas = replicas;
         this.lifecycle = lifecycle;
         this.calls = calls;
+        this.inactiveMembers = inactiveMembers;
     }
 
     @Override
@@ -131,8 +133,7 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout) {
-        return calls.change(
-                groupId, new MembershipEdit.OneHost(hostId, Objects.requireNonNull(member, "member")), timeout);
+        return inactiveMembers.setMember(groupId, hostId, Objects.requireNonNull(member, "member"), timeout);
     }
 
     @Override

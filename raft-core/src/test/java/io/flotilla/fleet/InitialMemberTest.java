@@ -11,12 +11,10 @@ import io.flotilla.model.Member;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.statemachine.StateMachineKind;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -205,27 +203,5 @@ class InitialMemberTest {
         fleet.start(3);
 
         awaitCopy(3, 2, 1);
-    }
-
-    @Test
-    void memberOfAnImportIsStartedOnlyOnceAMajorityHasTheData(@TempDir Path directory) {
-        fleet.write(1);
-        Path file = directory.resolve("backup");
-        fleet.host(1).exportSnapshot(1, file);
-        importOn(1, file);
-        fleet.stage.runFor(20_000);
-        assertThat(groupsOn(3)).containsExactly(1L);
-
-        importOn(2, file);
-        awaitCopy(3, 2, 1);
-    }
-
-    private void importOn(int host, Path file) {
-        fleet.host(host)
-                .groups()
-                .importSnapshot(
-                        GroupConfig.founding(2, host, MEMBERS),
-                        file,
-                        fleet.disk("h" + host, 2).factory());
     }
 }

@@ -3,10 +3,10 @@ package io.flotilla.engine.identity;
 import io.flotilla.codec.Handshake;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.KnownStores;
-import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -150,25 +150,54 @@ public final class PeerIncarnations {
 
     /**
      * The stores as a replica sees them. Left out are the hosts that lack the group's features, which are never invited,
-     * and bound stores that have acknowledged nothing yet: another initial member may have rejected those, so they must
-     * not enter a membership. Call on the thread that owns {@code raft}.
+     * and those of {@link #unconfirmedHosts}, whose stores must not enter a membership. Call on the thread that owns
+     * {@code raft}.
      */
     public KnownStores storesFor(RaftNode raft, Membership membership) {
-        long groupId = raft.key().groupId();
         long required = membership.features().supported();
-        KnownStores known = initialStores.applyTo(stores(), groupId);
-        for (Map.Entry<Long, Member> entry : membership.members().entrySet()) {
-            Member member = entry.getValue();
+        KnownStores known = initialStores.applyTo(stores(), raft.key().groupId());
+        Set<String> unconfirmed = unconfirmedHosts(raft, membership, known);
+        known = unconfirmed.isEmpty() ? known : known.without(unconfirmed::contains);
+        return required == 0 ? known : known.without(host -> (featuresOf(host) & required) != required);
+    }
+
+    /** As {@link #storesFor}, but a bound member that has acknowledged nothing counts as lost. */
+    public KnownStores storesWithoutUnconfirmedBindings(RaftNode raft, Membership membership) {
+        KnownStores unbound = stores();
+        KnownStores known = storesFor(raft, membership);
+        SortedMap<String, Long> last = new TreeMap<>(known.latest());
+        SortedMap<String, Long> first = new TreeMap<>(known.first());
+        for (String host : unconfirmedHosts(
+                raft, membership, initialStores.applyTo(unbound, raft.key().groupId()))) {
+            if (initialStores.storeOf(raft.key().groupId(), host) != 0) {
+                last.put(host, latest(host));
+                first.put(host, 0L);
+            }
+        }
+        return new KnownStores(last, first);
+    }
+
+    /**
+     * The hosts of the initial members whose present store another initial member may have rejected, and that have
+     * acknowledged nothing to this replica. These are the members that are bound here, and those whose store an earlier
+     * membership change has left unrecorded: this replica may have joined since, and know nothing of their earlier stores.
+     * For the same reason, only a leader may find the latter lost.
+     */
+    private Set<String> unconfirmedHosts(RaftNode raft, Membership membership, KnownStores known) {
+        boolean changed = membership.members().values().stream().anyMatch(member -> member.storeIncarnation() != 0);
+        boolean findsLost = !changed || raft.role() == RoleKind.LEADER;
+        Set<String> hosts = new TreeSet<>();
+        membership.members().forEach((id, member) -> {
             if (member.storeIncarnation() == 0
                     && member.role() != MemberRole.LEARNER
                     && !isOwn(member.hostId())
-                    && initialStores.storeOf(groupId, member.hostId()) != 0
-                    && !known.isLost(member)
-                    && raft.matched().getOrDefault(entry.getKey(), 0L) == 0) {
-                known = known.without(member.hostId()::equals);
+                    && (changed || initialStores.storeOf(raft.key().groupId(), member.hostId()) != 0)
+                    && !(known.isLost(member) && (findsLost || member.target() == MemberRole.LEAVING))
+                    && raft.matched().getOrDefault(id, 0L) == 0) {
+                hosts.add(member.hostId());
             }
-        }
-        return required == 0 ? known : known.without(host -> (featuresOf(host) & required) != required);
+        });
+        return hosts;
     }
 
     public InitialStores initialStores() {

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A store that has helped to elect a leader or commit an entry was counted by another initial member, since even the
  *       first membership change needs a majority of them. That member rejects every later store. If it has deleted its
  *       replica, it accepts none. So the group is safe as long as one such member keeps its disk.
+ *   <li>A leader invites the store that the membership records, which bypasses 2. So only the group's first membership
+ *       change, which an initial member leads, records a store that has acknowledged nothing, and only the first store of
+ *       its host ({@link PeerIncarnations#storesFor}). A member that stays unrecorded is replaced under a new id.
  * </ol>
  */
 public final class InitialMemberChecks {
@@ -103,9 +106,8 @@ public final class InitialMemberChecks {
             answer(query, host, Verdict.REJECTED, null);
             return;
         }
-        // An empty replica must not win an election, so an import must first be committed on a majority.
-        boolean mayStart =
-                replica != null && (!origin.imported() || replica.raft().hasCommittedInTerm());
+        // A member of an import is left to its own import: a bootstrap entry could pass for the imported log.
+        boolean mayStart = replica != null && !origin.imported();
         answer(query, host, Verdict.ACCEPTED, mayStart && !query.started() ? initial : null);
     }
 

@@ -20,6 +20,8 @@ import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.Membership;
+import io.flotilla.raft.RaftNode;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
@@ -246,10 +248,18 @@ public final class RequestForwarder {
     }
 
     private void accept(HostRequest.Reconfigure change, Replica replica) {
-        KnownStores stores = peers.stores(replica.raft(), replica.raft().membership());
+        Membership current = replica.raft().membership();
+        KnownStores stores = peers.stores(replica.raft(), current);
+        if (change.isConditional() && RaftNode.leadsTo(current, change.target(), stores)) {
+            // The sender asks for the same hosts, so it counts another store for one of them and will never accept this
+            // one.
+            stores = peers.pins()
+                    .storesWithoutUnconfirmedBindings(replica.raft(), current)
+                    .at(stores.addresses());
+        }
         if ((!change.isConditional() || change.expectedIndex() == replica.raft().membershipIndex())
                 && peers.olderHost(change.target().keySet()) == null
-                && MembershipTargets.problem(replica.raft().membership(), change.target(), stores) == null) {
+                && MembershipTargets.problem(current, change.target(), stores) == null) {
             groups.input(replica, new LocalInput.Reconfigure(change.target(), stores));
         }
     }

@@ -67,7 +67,8 @@ public final class HostPlacement implements Placement {
     private CompletableFuture<byte[]> reportDeleted(ByteBuffer request) {
         byte[] flags = new byte[request.remaining() / (2 * Long.BYTES)];
         for (int i = 0; i < flags.length; i++) {
-            flags[i] = (byte) (host.groups.isDeleted(new ReplicaKey(request.getLong(), request.getLong())) ? 1 : 0);
+            ReplicaKey key = new ReplicaKey(request.getLong(), request.getLong());
+            flags[i] = (byte) (host.groups.isDeleted(key) ? 1 : host.inactiveMembers.isOverdue(key) ? 2 : 0);
         }
         return CompletableFuture.completedFuture(flags);
     }

@@ -26,7 +26,10 @@ final class Survey {
     /** Request: the caller's configuration version, and the first group id of the page. */
     static final String SERVICE = "flotilla.placement.report";
 
-    /** Request: pairs of a group id and a replica id. Answer: a byte for each, 1 if the host has deleted that replica. */
+    /**
+     * Request: pairs of a group id and a replica id. Answer: a byte for each, 1 if the host has deleted that replica, 2 if
+     * it has been inactive for too long.
+     */
     static final String DELETED_SERVICE = "flotilla.placement.deleted";
 
     private static final int MAX_MISSING = 16_384;
@@ -45,6 +48,9 @@ final class Survey {
 
     /** The members whose host has deleted their data. */
     private final Set<ReplicaKey> deleted = new ConcurrentSkipListSet<>(
+            Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
+    /** The initial members that have not become active in time. They are replaced like deleted ones. */
+    private final Set<ReplicaKey> overdue = new ConcurrentSkipListSet<>(
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
     /** Decoding and merging run on {@code executor}, because they take long with many groups. */
@@ -102,7 +108,10 @@ final class Survey {
         SortedMap<String, List<ReplicaKey>> missing = new TreeMap<>();
         groups.forEach((groupId, row) -> row.members().forEach(member -> {
             HostReport report = reports.get(member.hostId());
-            if (report != null && member.role() == MemberRole.VOTER && !report.rows.containsKey(groupId)) {
+            HostReport.Row own = report == null ? null : report.rows.get(groupId);
+            if (report != null
+                    && member.role() == MemberRole.VOTER
+                    && (own == null || own.state() == ReplicaRole.WAITING)) {
 
                 missing.computeIfAbsent(member.hostId(), host -> new ArrayList<>())
                         .add(new ReplicaKey(groupId, member.replicaId()));
@@ -121,6 +130,8 @@ final class Survey {
             for (int i = 0; i < keys.size(); i++) {
                 if (flags[i] == 1) {
                     deleted.add(keys.get(i));
+                } else if (flags[i] == 2) {
+                    overdue.add(keys.get(i));
                 }
             }
         });
@@ -151,7 +162,9 @@ final class Survey {
             HostReport report = reports.get(member.hostId());
             HostReport.Row own = report == null ? null : report.rows.get(groupId);
             own = own != null && own.replicaId() == member.replicaId() ? own : null;
-            boolean gone = deleted.contains(new ReplicaKey(groupId, member.replicaId()));
+            ReplicaKey key = new ReplicaKey(groupId, member.replicaId());
+            boolean gone = deleted.contains(key)
+                    || (overdue.contains(key) && !member.lost() && best.state() == ReplicaRole.LEADER);
             replicas.add(new ClusterView.Replica(
                     member.hostId(),
                     member.role(),
@@ -159,7 +172,7 @@ final class Survey {
                     member.lost(),
                     gone ? ReplicaRole.REMOVED : own == null ? null : own.state(),
                     own == null ? 0 : own.appliedIndex(),
-                    gone
+                    deleted.contains(key)
                             ? "the replica was deleted"
                             : report == null ? "" : problem(groupId, best, report, own != null),
                     Duration.ZERO));

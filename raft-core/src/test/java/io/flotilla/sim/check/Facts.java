@@ -22,6 +22,7 @@ import io.flotilla.sim.World;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.WriteBatch;
+import java.nio.ByteBuffer;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -92,6 +93,15 @@ public final class Facts {
     }
 
     private void onRequest(SimHost host, HostRequest request) {
+        if (request instanceof HostRequest.Propose call && call.kind() == GroupCall.HOST_KIND) {
+            // The only host call here is the question of addMember. Its request ends with a group id and a replica id.
+            long groupId = ByteBuffer.wrap(call.payload()).getLong(call.payload().length - 2 * Long.BYTES);
+            world.expect(
+                    host.wasAskedToReconfigure(groupId),
+                    Invariant.ISOLATION,
+                    host + " asks about a member of " + group(groupId) + " that nobody added");
+            return;
+        }
         if (request instanceof HostRequest.Propose propose) {
             onPropose(host, group(request.groupId()), propose.kind(), propose.payload());
             return;

@@ -1,0 +1,148 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Request;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Replaces initial members that may never become active: their replica was deleted, was never created, or waits for a
+ * member that cannot accept it. Thread safe.
+ *
+ * <p>The group cannot tell such a member from one that is down, so its host is asked. The member is removed before its
+ * host is added again: if it did become active in the meantime, it would keep a second replica from starting there.
+ */
+public final class InactiveMembers {
+    /** Request: a group id and a replica id. Answer: one byte, 1 if that replica is inactive. */
+    private static final String SERVICE = "flotilla.member.inactive";
+
+    private static final long ANSWER_TIMEOUT_NS = 1_000_000_000L;
+    /** How long placement leaves a member to become active. */
+    private static final long GRACE_NS = 30_000_000_000L;
+
+    /** When a replica was first and last found inactive. */
+    private record Period(long replicaId, long firstNs, long lastNs) {}
+
+    private final HostAssembly host;
+    private final ReplicaCatalog catalog;
+    private final boolean hasResolver;
+    /** By group id. Guarded by this. */
+    private final Map<Long, Period> periods = new TreeMap<>();
+
+    InactiveMembers(HostAssembly host, HostCallRouter calls, ReplicaCatalog catalog, boolean hasResolver) {
+        this.host = host;
+        this.catalog = catalog;
+        this.hasResolver = hasResolver;
+        calls.register(SERVICE, request -> {
+            ByteBuffer ids = ByteBuffer.wrap(request);
+            boolean inactive = isInactive(new ReplicaKey(ids.getLong(), ids.getLong()));
+            return CompletableFuture.completedFuture(new byte[] {(byte) (inactive ? 1 : 0)});
+        });
+    }
+
+    /** Sets the role of a host. An inactive initial member on it is replaced by a new replica. */
+    public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec spec, Duration timeout) {
+        MembershipEdit edit = new MembershipEdit.OneHost(hostId, spec);
+        long deadlineNs = host.requests.nowNs() + Request.timeoutNs(timeout);
+        return Futures.then(host.calls.change(groupId, edit, timeout), result -> {
+            long id = unrecordedMemberOn(result, hostId);
+            if (id == 0) {
+                return CompletableFuture.completedFuture(result);
+            }
+            ReplicaKey key = new ReplicaKey(groupId, id);
+            return ask(hostId, key, deadlineNs)
+                    .thenCompose(inactive -> inactive
+                            ? remove(key, hostId, deadlineNs)
+                                    .thenCompose(removed -> host.calls.change(groupId, edit, until(deadlineNs)))
+                            : CompletableFuture.completedFuture(result));
+        });
+    }
+
+    /** The id of the host's member if the group has not recorded its store, so that no leader invites it; otherwise 0. */
+    private static long unrecordedMemberOn(Membership membership, String hostId) {
+        for (Map.Entry<Long, Member> entry : membership.members().entrySet()) {
+            Member member = entry.getValue();
+            if (member.hostId().equals(hostId) && member.storeIncarnation() == 0 && member.role() == MemberRole.VOTER) {
+                return entry.getKey();
+            }
+        }
+        return 0;
+    }
+
+    /** A host that does not answer is down, or runs an older release. Its member stays. */
+    private CompletableFuture<Boolean> ask(String hostId, ReplicaKey key, long deadlineNs) {
+        byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(key.groupId())
+                .putLong(key.replicaId())
+                .array();
+        Duration timeout =
+                until(host.requests.nowNs() + Math.min(ANSWER_TIMEOUT_NS, deadlineNs - host.requests.nowNs()));
+        return host.hostCalls
+                .call(hostId, SERVICE, request, timeout)
+                .handle((answer, failure) -> failure == null && answer.length == 1 && answer[0] == 1);
+    }
+
+    /** The change is conditional, so that it cannot remove a successor that a concurrent call has added. */
+    private CompletableFuture<Membership> remove(ReplicaKey key, String hostId, long deadlineNs) {
+        return host.calls.membership(key.groupId(), until(deadlineNs)).thenCompose(current -> {
+            if (unrecordedMemberOn(current.membership(), hostId) != key.replicaId()) {
+                return CompletableFuture.completedFuture(current.membership());
+            }
+            MembershipEdit without = new MembershipEdit.Replace(
+                    new MembershipEdit.OneHost(hostId, null).targetOf(current.membership()), current.index());
+            return host.calls
+                    .change(key.groupId(), without, until(deadlineNs))
+                    .exceptionallyCompose(cause -> Futures.typed(cause) instanceof FlotillaException.MembershipChanged
+                            ? remove(key, hostId, deadlineNs)
+                            : CompletableFuture.failedFuture(cause));
+        });
+    }
+
+    private Duration until(long deadlineNs) {
+        return Duration.ofNanos(Math.max(1, deadlineNs - host.requests.nowNs()));
+    }
+
+    /** Whether this host was wiped, and the polls of placement have found its replica inactive for the grace period. */
+    public synchronized boolean isOverdue(ReplicaKey key) {
+        Period before = periods.remove(key.groupId());
+        if (!wasWiped() || !isInactive(key)) {
+            return false;
+        }
+        long nowNs = host.requests.nowNs();
+        boolean continues = before != null && before.replicaId == key.replicaId() && nowNs - before.lastNs < GRACE_NS;
+        long firstNs = before != null && continues ? before.firstNs : nowNs;
+        periods.put(key.groupId(), new Period(key.replicaId(), firstNs, nowNs));
+        return nowNs - firstNs >= GRACE_NS;
+    }
+
+    private boolean isInactive(ReplicaKey key) {
+        long groupId = key.groupId();
+        if (catalog.removedReplica(groupId) >= key.replicaId()) {
+            return true;
+        }
+        if (catalog.get(groupId) == null) {
+            // A host with its first store that would not accept an invitation is left to the group's creator.
+            return host.lifecycle.isLocal(groupId)
+                    || ((hasResolver || wasWiped()) && !host.lifecycle.wasEverHere(groupId));
+        }
+        ReplicaHandle handle = host.replicas.member(groupId);
+        return handle != null
+                && handle.key().equals(key)
+                && handle.status().role().equals("waiting")
+                && wasWiped();
+    }
+
+    private boolean wasWiped() {
+        return !host.engine.pins().knowFormerStore().isEmpty();
+    }
+}
