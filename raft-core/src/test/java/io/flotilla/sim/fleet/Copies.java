@@ -79,8 +79,12 @@ final class Copies {
         return all.stream().anyMatch(copy -> copy.hostId.equals(hostId));
     }
 
-    boolean hasHadLeader() {
-        return all.stream().anyMatch(copy -> copy.firstTerm > 0 && copy.lastTerm > copy.firstTerm);
+    boolean awaitsFirstLeader(long replicaId) {
+        return all.stream().anyMatch(copy -> copy.present && copy.replicaId == replicaId && copy.lastTerm == copy.firstTerm);
+    }
+
+    boolean wasRemovedFrom(String hostId) {
+        return all.stream().anyMatch(copy -> !copy.present && copy.hostId.equals(hostId));
     }
 
     boolean anyLost() {

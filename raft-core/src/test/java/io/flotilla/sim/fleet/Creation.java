@@ -43,9 +43,9 @@ final class Creation {
                 && host.info(group.id) == null;
     }
 
-    /** Whether every initial member has stored a replica, and the group has had a leader. */
+    /** Whether every initial member has stored a replica, and none of them still waits for its first leader. */
     boolean isComplete() {
-        return members.values().stream().allMatch(group.copies::wasEverOn) && group.copies.hasHadLeader();
+        return members.values().stream().allMatch(group.copies::wasEverOn) && members.keySet().stream().noneMatch(group.copies::awaitsFirstLeader);
     }
 
     GroupConfig config(FleetHost host) {
@@ -53,13 +53,14 @@ final class Creation {
         return host.application.settings(GroupConfig.founding(group.id, replicaId, members));
     }
 
-    /** A wiped host counts as an initial member only if the others knew its new store when they created their replicas. */
+    /** A wiped host counts as an initial member only if the others knew its new store when they created their replicas,
+ * and still have those. */
     boolean mayReject(FleetHost host, long replicaId) {
         return host.wasWiped
                 && host.id.equals(members.get(replicaId))
                 && members.values().stream()
                         .anyMatch(other -> !other.equals(host.id)
-                                && !connected.getOrDefault(other, Set.of()).contains(host.id));
+                                && (!connected.getOrDefault(other, Set.of()).contains(host.id) || group.copies.wasRemovedFrom(other)));
     }
 
     void start(FleetHost host, NodeHost node) {
