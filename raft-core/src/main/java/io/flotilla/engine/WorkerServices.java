@@ -293,6 +293,11 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
+    public String hostId() {
+        return context.pins().ownHostId();
+    }
+
+    @Override
     public long clockNs() {
         return context.clock().nanoTime();
     }

@@ -132,7 +132,8 @@ public final class Replica extends Scheduled {
 
     /** The host of a replica of this group; empty if this one has never heard of it. */
     public String hostOf(long replicaId) {
-        return hosts.hostOf(replicaId);
+        // Its own membership can omit it: one from a snapshot that predates it, or the one that removes it.
+        return replicaId == key.replicaId() ? services.hostId() : hosts.hostOf(replicaId);
     }
 
     // ---- what arrives -----------------------------------------------------------------------------------------------

@@ -121,6 +121,9 @@ public interface ReplicaServices {
     /** Runs the group call in {@code call} on this host, whose replica leads, and completes it. */
     void serve(Proposal call);
 
+    /** The id of this host. */
+    String hostId();
+
     /** Reads the real monotonic clock. */
     long clockNs();
 

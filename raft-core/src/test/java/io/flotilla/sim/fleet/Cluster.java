@@ -102,9 +102,7 @@ final class Cluster {
     /** The leader's host, or any host if the group has no leader. */
     FleetHost leaderOrAny(GroupModel group) {
         GroupInfo leader = leaderInfo(group);
-        return leader == null || leader.leader().hostId().isEmpty()
-                ? pick(hosts)
-                : host(leader.leader().hostId());
+        return leader == null ? pick(hosts) : host(leader.leader().hostId());
     }
 
     /** The newest placement configuration that a running host knows. */

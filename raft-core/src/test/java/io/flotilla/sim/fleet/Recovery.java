@@ -70,9 +70,8 @@ final class Recovery {
     /** Does what the manual asks of an operator for groups outside placement: replaces wiped members and removes deleted ones. */
     private void repair(GroupModel group) {
         GroupInfo leader = cluster.leaderInfo(group);
-        if (leader == null
-                || leader.leader().hostId().isEmpty()
-                || !cluster.host(leader.leader().hostId()).pending.isEmpty()) {
+        if (leader == null || !cluster.host(leader.leader().hostId()).pending.isEmpty()) {
+
             return;
         }
         Map<String, MemberSpec> target = new TreeMap<>();
