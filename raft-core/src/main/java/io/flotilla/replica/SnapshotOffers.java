@@ -76,6 +76,7 @@ final class SnapshotOffers {
             snapshots.want();
             return;
         }
+        replica.handle().publishSnapshotFailure(null); // an earlier failure does not hold up this member
         services.send(
                 host,
                 new SnapshotOffer(

@@ -1,6 +1,7 @@
 package io.flotilla.host.placement;
 
 import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import java.util.Set;
 import java.util.SortedMap;
@@ -30,7 +31,8 @@ final class Departures {
                 led.add(group.groupId());
             }
             // Until the end of a change is committed, the group may still need the members that it removes.
-            uncommitted |= !group.isMoving() && group.commitIndex() < group.membershipIndex();
+            boolean managed = config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP;
+            uncommitted |= managed && !group.isMoving() && group.commitIndex() < group.membershipIndex();
         }
         for (String id : droppable) {
             String reason = mayHoldAGroup(config, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
