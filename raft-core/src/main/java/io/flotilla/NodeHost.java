@@ -307,7 +307,7 @@ public final class NodeHost implements AutoCloseable {
     /**
      * Adds a voter to the leader's current membership, promotes a learner, or updates a voter's address. Cancels a pending
      * removal of that host, and leaves pending changes of other hosts in place. Completes when the host is a voter. An
-     * initial member that its host reports as deleted, never started or not accepted is removed and added again. See
+     * initial member that was deleted, or is missing or not accepted on a wiped host, is removed and added again. See
      * {@link #reconfigure(long, Map, Duration)} for errors.
      *
      * @param address {@code host:port}, or empty to keep the known address

@@ -83,7 +83,7 @@ public final class HostAssembly {
             this.requests = new RequestAdmission(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
             this.hostCalls = new HostCallRouter(engine, requests);
-            this.inactiveMembers = new InactiveMembers(this, hostCalls, catalog, config.resolver() != null);
+            this.inactiveMembers = new InactiveMembers(this, hostCalls, catalog);
             this.groups = new HostGroups(
                     catalog,
                     replicas,

@@ -1,6 +1,7 @@
 package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
@@ -16,8 +17,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Replaces initial members that may never become active: their replica was deleted, was never created, or waits for a
- * member that cannot accept it. Thread safe.
+ * Replaces initial members that may never become active: their replica was deleted, or it is on a wiped host and was
+ * never created or waits for a member that cannot accept it. Thread safe.
  *
  * <p>The group cannot tell such a member from one that is down, so its host is asked. The member is removed before its
  * host is added again: if it did become active in the meantime, it would keep a second replica from starting there.
@@ -27,6 +28,7 @@ public final class InactiveMembers {
     private static final String SERVICE = "flotilla.member.inactive";
 
     private static final long ANSWER_TIMEOUT_NS = 1_000_000_000L;
+    private static final long FINISH_NS = 60_000_000_000L;
     /** How long placement leaves a member to become active. */
     private static final long GRACE_NS = 30_000_000_000L;
 
@@ -35,14 +37,12 @@ public final class InactiveMembers {
 
     private final HostAssembly host;
     private final ReplicaCatalog catalog;
-    private final boolean hasResolver;
     /** By group id. Guarded by this. */
     private final Map<Long, Period> periods = new TreeMap<>();
 
-    InactiveMembers(HostAssembly host, HostCallRouter calls, ReplicaCatalog catalog, boolean hasResolver) {
+    InactiveMembers(HostAssembly host, HostCallRouter calls, ReplicaCatalog catalog) {
         this.host = host;
         this.catalog = catalog;
-        this.hasResolver = hasResolver;
         calls.register(SERVICE, request -> {
             ByteBuffer ids = ByteBuffer.wrap(request);
             boolean inactive = isInactive(new ReplicaKey(ids.getLong(), ids.getLong()));
@@ -62,10 +62,25 @@ public final class InactiveMembers {
             ReplicaKey key = new ReplicaKey(groupId, id);
             return ask(hostId, key, deadlineNs)
                     .thenCompose(inactive -> inactive
-                            ? remove(key, hostId, deadlineNs)
-                                    .thenCompose(removed -> host.calls.change(groupId, edit, until(deadlineNs)))
+                            ? replace(key, hostId, edit, deadlineNs).exceptionally(cause -> {
+                                throw finishLater(key, hostId, edit, Futures.typed(cause));
+                            })
                             : CompletableFuture.completedFuture(result));
         });
+    }
+
+    private CompletableFuture<Membership> replace(ReplicaKey key, String hostId, MembershipEdit edit, long deadlineNs) {
+        return remove(key, hostId, deadlineNs)
+                .thenCompose(removed -> host.calls.change(key.groupId(), edit, until(deadlineNs)));
+    }
+
+    /** The removal may have happened, so the replacement goes on after the caller's deadline, like any other change. */
+    private FlotillaException finishLater(ReplicaKey key, String hostId, MembershipEdit edit, FlotillaException cause) {
+        var unused = replace(key, hostId, edit, host.requests.nowNs() + FINISH_NS);
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.UNKNOWN,
+                "the replacement of " + key + " on host " + hostId + " has not finished: " + cause.getMessage()
+                        + "; repeat the call");
     }
 
     /** The id of the host's member if the group has not recorded its store, so that no leader invites it; otherwise 0. */
@@ -131,9 +146,8 @@ public final class InactiveMembers {
             return true;
         }
         if (catalog.get(groupId) == null) {
-            // A host with its first store that would not accept an invitation is left to the group's creator.
-            return host.lifecycle.isLocal(groupId)
-                    || ((hasResolver || wasWiped()) && !host.lifecycle.wasEverHere(groupId));
+            // A host with its first store is left to the group's creator, which may only be late.
+            return wasWiped() && (host.lifecycle.isLocal(groupId) || !host.lifecycle.wasEverHere(groupId));
         }
         ReplicaHandle handle = host.replicas.member(groupId);
         return handle != null

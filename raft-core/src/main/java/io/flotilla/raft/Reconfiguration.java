@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a change makes of a membership, entry by entry (thesis §4.3, with learners that catch up first, §4.2.1). Pure: who decides when a step may be
@@ -36,7 +37,9 @@ final class Reconfiguration {
         SortedMap<Long, Member> members = new TreeMap<>();
         SortedMap<String, MemberSpec> missing = new TreeMap<>(target);
         now.members().forEach((id, member) -> {
-            MemberSpec spec = stores.isLost(member) ? null : missing.remove(member.hostId());
+            boolean replaced =
+                    stores.isLost(member) || isDemotedWithoutStore(member, target.get(member.hostId()), stores);
+            MemberSpec spec = replaced ? null : missing.remove(member.hostId());
             if (spec != null) {
                 members.put(id, withStore(at(member, spec, stores), stores).withTarget(spec.role()));
             } else if (member.role() != MemberRole.LEARNER) {
@@ -51,6 +54,14 @@ final class Reconfiguration {
                     withStore(fresh, stores).withTarget(host.getValue().role()));
         }
         return Membership.of(members, new TreeSet<>(), highest).withFeatures(now.features());
+    }
+
+    /** As a learner it would be invited with whatever store its host has by then, and could later vote under its old id. */
+    private static boolean isDemotedWithoutStore(Member member, @Nullable MemberSpec spec, KnownStores stores) {
+        return spec != null
+                && spec.role() == MemberRole.LEARNER
+                && member.role() != MemberRole.LEARNER
+                && withStore(member, stores).storeIncarnation() == 0;
     }
 
     /** A change says where all members are: who joins knows nobody yet, and may have to call any of them. */

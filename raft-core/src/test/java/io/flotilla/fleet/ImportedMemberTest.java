@@ -44,7 +44,7 @@ class ImportedMemberTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
-    void memberThatNeverImportsGetsTheStateWhenItIsAdded(long index) {
+    void memberThatNeverImportsGetsTheStateWhenItIsAddedAgain(long index) {
         byte[] state = ByteBuffer.allocate(16).putLong(1000).putLong(index).array();
         InitialData data = new InitialData(StateMachineKind.IN_MEMORY, index, 7, out -> out.write(state));
         for (int host = 1; host <= 2; host++) {
@@ -58,6 +58,7 @@ class ImportedMemberTest {
         fleet.stage.runFor(20_000);
         assertThat(hasReplica(3)).isFalse();
 
+        fleet.await(fleet.host(1).removeMember(2, "h3", TIMEOUT));
         fleet.await(fleet.host(1).addMember(2, "h3", "", TIMEOUT));
 
         assertThat(fleet.await(fleet.host(3).read(2, "count", TIMEOUT))).isEqualTo(1001L);

@@ -68,6 +68,13 @@ public final class InitialStores {
         return put(groupId, groupUid, initial, stores);
     }
 
+    /** A replica that has joined notes the store from which an initial member is active. It learns it again after a restart. */
+    public void learn(long groupId, String hostId, long store) {
+        Map<String, Long> stores = new TreeMap<>(of(groupId));
+        stores.putIfAbsent(hostId, store);
+        byGroup.put(groupId, stores);
+    }
+
     /** The group's replica was deleted, and its record with it. */
     public void forget(long groupId) {
         byGroup.remove(groupId);

@@ -3,6 +3,7 @@ package io.flotilla.engine.identity;
 import io.flotilla.codec.Handshake;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.KnownStores;
+import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.RaftNode;
@@ -181,13 +182,15 @@ public final class PeerIncarnations {
      * The hosts of the initial members whose present store another initial member may have rejected, and that have
      * acknowledged nothing to this replica. These are the members that are bound here, and those whose store an earlier
      * membership change has left unrecorded: this replica may have joined since, and know nothing of their earlier stores.
-     * For the same reason, only a leader may find the latter lost.
+     * For the same reason, only a leader that knows which store counts may find the latter lost.
      */
     private Set<String> unconfirmedHosts(RaftNode raft, Membership membership, KnownStores known) {
-        boolean changed = membership.members().values().stream().anyMatch(member -> member.storeIncarnation() != 0);
-        boolean findsLost = !changed || raft.role() == RoleKind.LEADER;
+        boolean changed = hasRecordedStores(membership);
         Set<String> hosts = new TreeSet<>();
         membership.members().forEach((id, member) -> {
+            boolean findsLost = !changed
+                    || (raft.role() == RoleKind.LEADER
+                            && knowsStoreOf(raft.key().groupId(), membership, member));
             if (member.storeIncarnation() == 0
                     && member.role() != MemberRole.LEARNER
                     && !isOwn(member.hostId())
@@ -198,6 +201,17 @@ public final class PeerIncarnations {
             }
         });
         return hosts;
+    }
+
+    /** Whether this host can tell which store counts as the member. If not, only the member's host can report it lost. */
+    public boolean knowsStoreOf(long groupId, Membership membership, Member member) {
+        return member.storeIncarnation() != 0
+                || !hasRecordedStores(membership)
+                || initialStores.storeOf(groupId, member.hostId()) != 0;
+    }
+
+    private static boolean hasRecordedStores(Membership membership) {
+        return membership.members().values().stream().anyMatch(member -> member.storeIncarnation() != 0);
     }
 
     public InitialStores initialStores() {

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *       replica, it accepts none. So the group is safe as long as one such member keeps its disk.
  *   <li>A leader invites the store that the membership records, which bypasses 2. So only the group's first membership
  *       change, which an initial member leads, records a store that has acknowledged nothing, and only the first store of
- *       its host ({@link PeerIncarnations#storesFor}). A member that stays unrecorded is replaced under a new id.
+ *       its host ({@link PeerIncarnations#storesFor}). A member that stays unrecorded is replaced under a new id,
+ *       also when it is demoted, because the store of a learner is always recorded.
  * </ol>
  */
 public final class InitialMemberChecks {
@@ -55,9 +56,14 @@ public final class InitialMemberChecks {
             return true;
         }
         // A replica that has joined cannot know the bindings. It relies on 2: the sender is active, so it was accepted.
-        return !counts
+        boolean accepted = bound == 0
+                && !counts
                 && replica.isFrom(message, batch.fromHost, batch.fromStore, true)
                 && hasJoined(message.groupId());
+        if (accepted) {
+            peers.initialStores().learn(message.groupId(), batch.fromHost, batch.fromStore);
+        }
+        return accepted;
     }
 
     private boolean hasJoined(long groupId) {

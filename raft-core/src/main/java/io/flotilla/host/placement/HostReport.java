@@ -3,6 +3,7 @@ package io.flotilla.host.placement;
 import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.host.HostAssembly;
 import io.flotilla.host.HostStatus;
 import io.flotilla.model.KnownStores;
@@ -77,12 +78,7 @@ final class HostReport {
                 ReplicaHandle handle = rest.next();
                 if (handle.config().groupId() >= firstGroup && !handle.isRemoved()) {
                     out.writeBoolean(true);
-                    writeRow(
-                            out,
-                            handle.info(),
-                            engine.pins()
-                                    .initialStores()
-                                    .applyTo(stores, handle.config().groupId()));
+                    writeRow(out, handle.info(), engine.pins(), stores);
                 }
             }
             out.writeBoolean(false);
@@ -168,7 +164,9 @@ final class HostReport {
                 : "the replica is not running: it is stopped, the resolver declines it, or its leader cannot reach the host";
     }
 
-    private static void writeRow(DataOutputStream out, GroupInfo info, KnownStores stores) throws IOException {
+    private static void writeRow(DataOutputStream out, GroupInfo info, PeerIncarnations peers, KnownStores known)
+            throws IOException {
+        KnownStores stores = peers.initialStores().applyTo(known, info.groupId());
         out.writeLong(info.groupId());
         out.writeLong(info.replicaId());
         out.writeUTF(info.replicaRole().name());
@@ -183,7 +181,7 @@ final class HostReport {
             out.writeUTF(member.hostId());
             out.writeUTF(member.role().name());
             out.writeUTF(member.target().name());
-            out.writeBoolean(stores.isLost(member));
+            out.writeBoolean(stores.isLost(member) && peers.knowsStoreOf(info.groupId(), info.membership(), member));
         }
     }
 
