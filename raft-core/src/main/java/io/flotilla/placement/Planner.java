@@ -72,11 +72,12 @@ public final class Planner {
                 }
             }
         }
+        Comparator<Move> order = byGain();
         new LoadSpreader(receivers, false).run();
         List<Move> moves = new ArrayList<>();
         groups.forEach(group -> addMove(group, moves));
         // The metadata group has the highest id, so it goes first.
-        moves.sort(Comparator.comparing(Move::reason).thenComparingLong(move -> -move.groupId()));
+        moves.sort(Comparator.comparing(Move::reason).thenComparing(order).thenComparingLong(move -> -move.groupId()));
         return moves.isEmpty() && config.balancing().maxTransfers() > 0 ? leaderMoves() : moves;
     }
 
@@ -251,6 +252,7 @@ public final class Planner {
                 .filter(group ->
                         config.manages(group.groupId()) && !group.leader().isEmpty())
                 .forEach(group -> host(group.leader()).load++);
+        Comparator<Move> order = byGain();
         for (PlannedGroup group : groups) {
             if (group.isCounted() && !group.observed.isMoving()) {
                 group.hosts.clear();
@@ -275,6 +277,28 @@ public final class Planner {
                         Move.Reason.LEADER,
                         List.of(group.observed.leader()),
                         List.of(group.leader)))
+                .sorted(order)
                 .toList();
+    }
+
+    /**
+     * Orders balancing moves by how much they even out the present loads. The driver may carry out only the first few,
+     * and a step from the middle of a chain would be undone by the next plan.
+     */
+    private Comparator<Move> byGain() {
+        Map<String, Integer> loads = new TreeMap<>();
+        hosts.forEach((id, host) -> loads.put(id, host.load));
+        return Comparator.comparingInt(move -> {
+            int change = 0;
+            if (move.reason() == Move.Reason.BALANCE || move.reason() == Move.Reason.LEADER) {
+                for (String id : move.to()) {
+                    change += move.from().contains(id) ? 0 : loads.getOrDefault(id, 0) + 1;
+                }
+                for (String id : move.from()) {
+                    change -= move.to().contains(id) ? 0 : loads.getOrDefault(id, 0);
+                }
+            }
+            return change;
+        });
     }
 }

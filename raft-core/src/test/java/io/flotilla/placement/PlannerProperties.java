@@ -73,6 +73,28 @@ class PlannerProperties {
         }
     }
 
+    /** With limits of 1, the driver carries out only the first move of each plan. */
+    @Example
+    void convergesOneMoveAtATime() {
+        for (int seed = 0; seed < 5000; seed++) {
+            Random random = new Random(seed);
+            int zones = random.nextInt(5);
+            Map<String, PlacementConfig.Host> hosts = new TreeMap<>();
+            for (int i = 4 + random.nextInt(6); i > 0; i--) {
+                hosts.put("h" + i, new PlacementConfig.Host("", zones == 0 ? "" : "z" + random.nextInt(zones), false));
+            }
+            int replicas = 2 + random.nextInt(2);
+            Model model = new Model(
+                    PlacementConfig.of(0, 1 + random.nextInt(16), replicas, hosts),
+                    group -> sample(List.copyOf(hosts.keySet()), replicas, random));
+            int rounds = 0;
+            for (List<Move> moves = model.plan(); !moves.isEmpty(); moves = model.plan()) {
+                assertThat(++rounds).as("seed %d: %s", seed, moves).isLessThan(200);
+                model.apply(moves.get(0), List.of());
+            }
+        }
+    }
+
     @Example
     @Tag("long")
     void growsToAThousandHostsWithAHundredThousandGroups() {
