@@ -80,7 +80,8 @@ final class Copies {
     }
 
     boolean awaitsFirstLeader(long replicaId) {
-        return all.stream().anyMatch(copy -> copy.present && copy.replicaId == replicaId && copy.lastTerm == copy.firstTerm);
+        return all.stream()
+                .anyMatch(copy -> copy.present && copy.replicaId == replicaId && copy.lastTerm == copy.firstTerm);
     }
 
     boolean wasRemovedFrom(String hostId) {

@@ -45,7 +45,8 @@ final class Creation {
 
     /** Whether every initial member has stored a replica, and none of them still waits for its first leader. */
     boolean isComplete() {
-        return members.values().stream().allMatch(group.copies::wasEverOn) && members.keySet().stream().noneMatch(group.copies::awaitsFirstLeader);
+        return members.values().stream().allMatch(group.copies::wasEverOn)
+                && members.keySet().stream().noneMatch(group.copies::awaitsFirstLeader);
     }
 
     GroupConfig config(FleetHost host) {
@@ -54,13 +55,14 @@ final class Creation {
     }
 
     /** A wiped host counts as an initial member only if the others knew its new store when they created their replicas,
- * and still have those. */
+     * and still have those. */
     boolean mayReject(FleetHost host, long replicaId) {
         return host.wasWiped
                 && host.id.equals(members.get(replicaId))
                 && members.values().stream()
                         .anyMatch(other -> !other.equals(host.id)
-                                && (!connected.getOrDefault(other, Set.of()).contains(host.id) || group.copies.wasRemovedFrom(other)));
+                                && (!connected.getOrDefault(other, Set.of()).contains(host.id)
+                                        || group.copies.wasRemovedFrom(other)));
     }
 
     void start(FleetHost host, NodeHost node) {
