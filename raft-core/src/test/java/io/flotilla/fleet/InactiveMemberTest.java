@@ -2,6 +2,7 @@ package io.flotilla.fleet;
 
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ReplicaRole;
@@ -65,7 +66,8 @@ class InactiveMemberTest {
         fleet.restart(3);
 
         fleet.until(() -> fleet.host(1).status().contains("store"));
-        assertThat(fleet.host(1).info().connections().get("h3").connected()).isFalse();
+        assertThat(requireNonNull(fleet.host(1).info().connections().get("h3")).connected())
+                .isFalse();
     }
 
     @Test
