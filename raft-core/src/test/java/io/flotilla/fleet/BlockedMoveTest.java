@@ -73,6 +73,16 @@ class BlockedMoveTest {
     }
 
     @Test
+    void leaderThatCannotTakeASnapshotIsReplaced() {
+        compactAll();
+        fleet.stage.snapshots("h1").damageAll();
+        fleet.stage.snapshots("h1").setFull(true);
+        update(config -> config.withHost("h4", HOST).withHost("h3", HOST.withLeaving(true)));
+
+        within(120, () -> groupsOn("h3").isEmpty());
+    }
+
+    @Test
     void pendingJoinOfAnUnmanagedGroupDoesNotBarItsHost() {
         fleet.create(UNMANAGED, 2);
         declined.add(UNMANAGED);

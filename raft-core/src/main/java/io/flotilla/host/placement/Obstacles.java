@@ -166,6 +166,24 @@ final class Obstacles {
         return margin > 0 ? null : "the new voters have no majority; " + missing;
     }
 
+    /** The host of a working voter, one that stays if possible; null if there is none or the leader is not blocked. */
+    static @Nullable String successorOfBlockedLeader(ClusterView.Group group, ClusterView view) {
+        if (group.replicas().stream()
+                .noneMatch(replica -> replica.state() == ReplicaRole.LEADER && ofReplica(replica, view) != null)) {
+            return null;
+        }
+        return group.replicas().stream()
+                .filter(replica -> replica.role() == MemberRole.VOTER
+                        && replica.state() == ReplicaRole.FOLLOWER
+                        && replica.problem().isEmpty()
+                        && view.hosts()
+                                .getOrDefault(replica.hostId(), ClusterView.Host.UP)
+                                .acceptsLeaders())
+                .min(Comparator.comparing(ClusterView.Replica::isMoving))
+                .map(ClusterView.Replica::hostId)
+                .orElse(null);
+    }
+
     private static @Nullable String ofReplica(ClusterView.Replica replica, ClusterView view) {
         if (view.hosts()
                         .getOrDefault(replica.hostId(), ClusterView.Host.UP)

@@ -128,6 +128,7 @@ final class PlacementDriver implements EngineAgent {
         Set<Long> planned = new TreeSet<>();
         moves.stream().filter(move -> move.reason() != Move.Reason.LEADER).forEach(move -> planned.add(move.groupId()));
         placement.publishProblems(obstacles.describe(config, view, planned, nowNs));
+        replaceBlockedLeaders(config, view);
         start(moves, planned, config, view);
         dropEmptyHosts(config, view);
         roundAtNs = inFlight.isEmpty()
@@ -153,10 +154,7 @@ final class PlacementDriver implements EngineAgent {
         for (Move move : moves) {
             if (move.reason() == Move.Reason.LEADER) {
                 if (moving == 0 && inFlight.size() < limits.maxTransfers()) {
-                    String to = move.to().get(0);
-                    CompletableFuture<?> result = host.calls.transfer(move.groupId(), to, TIMEOUT);
-                    transfers.add(new Transfer(to, result));
-                    inFlight.add(result);
+                    transfer(move.groupId(), move.to().get(0));
                 }
                 continue;
             }
@@ -171,6 +169,24 @@ final class PlacementDriver implements EngineAgent {
                 reconfigure(move);
             }
         }
+    }
+
+    /** A leader that cannot take a snapshot holds up a move that another voter could finish. */
+    private void replaceBlockedLeaders(PlacementConfig config, ClusterView view) {
+        for (ClusterView.Group group : view.groups()) {
+            boolean managed = config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP;
+            String successor = managed && group.isMoving() ? Obstacles.successorOfBlockedLeader(group, view) : null;
+            if (successor != null
+                    && transfers.size() < Math.max(1, config.balancing().maxTransfers())) {
+                transfer(group.groupId(), successor);
+            }
+        }
+    }
+
+    private void transfer(long groupId, String toHost) {
+        CompletableFuture<?> result = host.calls.transfer(groupId, toHost, TIMEOUT);
+        transfers.add(new Transfer(toHost, result));
+        inFlight.add(result);
     }
 
     private void reconfigure(Move move) {
