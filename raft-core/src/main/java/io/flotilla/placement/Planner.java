@@ -238,9 +238,23 @@ public final class Planner {
                 .filter(host -> to.contains(host.id) && group.worksOn(host))
                 .count();
         boolean cancels = observed.isMoving() && from.equals(to);
+        if (cancels && isWorthWaitingFor(group)) {
+            return;
+        }
         if (differs && (cancels || 2 * working > to.size())) {
             moves.add(new Move(observed.groupId(), observed.membershipIndex(), reason, from, to));
         }
+    }
+
+    /** Whether the group has to move in any case, and its new replicas have fetched a snapshot that they keep retrying. */
+    private static boolean isWorthWaitingFor(PlannedGroup group) {
+        return group.hosts.stream().anyMatch(host -> host.leaving)
+                && group.observed.replicas().stream().anyMatch(ClusterView.Replica::isJoining)
+                && group.observed.replicas().stream()
+                        .allMatch(replica -> !replica.isJoining()
+                                || (replica.state() == ReplicaRole.INSTALLING
+                                        && group.barred.stream()
+                                                .anyMatch(host -> host.id.equals(replica.hostId()) && !host.leaving)));
     }
 
     private List<Move> leaderMoves() {

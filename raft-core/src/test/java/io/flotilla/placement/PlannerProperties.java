@@ -131,6 +131,38 @@ class PlannerProperties {
         assertThat(model.plan()).isEmpty();
     }
 
+    @Example
+    void failingRestoreOfAGroupThatMustMoveIsKeptUnlessAnotherHostCanTakeIt() {
+        PlacementConfig.Host staying = new PlacementConfig.Host("", "", false);
+        PlacementConfig config = PlacementConfig.of(0, 1, 1, Map.of("a", staying.withLeaving(true), "b", staying));
+        ClusterView view = new ClusterView(
+                new TreeMap<>(Map.of("a", ClusterView.Host.UP, "b", ClusterView.Host.UP, "c", ClusterView.Host.UP)),
+                List.of(new ClusterView.Group(
+                        0,
+                        "a",
+                        1,
+                        2,
+                        2,
+                        List.of(
+                                new ClusterView.Replica(
+                                        "a", MemberRole.VOTER, MemberRole.LEAVING, false, ReplicaRole.LEADER, 2),
+                                new ClusterView.Replica(
+                                        "b",
+                                        MemberRole.LEARNER,
+                                        MemberRole.VOTER,
+                                        false,
+                                        ReplicaRole.INSTALLING,
+                                        0,
+                                        "no space",
+                                        Planner.STALLED)))));
+
+        assertThat(Planner.plan(config, view)).isEmpty();
+        assertThat(Planner.plan(config.withHost("c", staying), view))
+                .singleElement()
+                .extracting(Move::to)
+                .isEqualTo(List.of("c"));
+    }
+
     private static List<String> sample(List<String> from, int count, Random random) {
         List<String> all = new ArrayList<>(from);
         Collections.shuffle(all, random);
