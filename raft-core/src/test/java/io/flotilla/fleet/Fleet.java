@@ -98,6 +98,20 @@ final class Fleet {
         start(host);
     }
 
+    /** Restarts a host with an empty disk, and lets it meet the others. */
+    void wipe(int host) {
+        crash(host);
+        stage.wipe("h" + host);
+        start(host);
+        stage.runFor(2_000);
+    }
+
+    /** Wipes a host and adds it to group 1 again. */
+    void rebuild(int host) {
+        wipe(host);
+        await(host(1).addMember(1, "h" + host, "", TIMEOUT));
+    }
+
     /** Creates a group on the first hosts, led by h1. */
     Fleet create(long group, int voters) {
         Map<Long, String> members = new TreeMap<>();

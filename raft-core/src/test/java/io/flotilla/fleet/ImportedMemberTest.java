@@ -22,18 +22,6 @@ class ImportedMemberTest {
 
     private final Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY).create(1, 3);
 
-    private void wipe(int host) {
-        fleet.crash(host);
-        fleet.stage.wipe("h" + host);
-        fleet.start(host);
-        fleet.stage.runFor(2_000);
-    }
-
-    private void rebuild(int host) {
-        wipe(host);
-        fleet.await(fleet.host(1).addMember(1, "h" + host, "", TIMEOUT));
-    }
-
     private long write(int host) {
         return fleet.await(fleet.host(host).propose(2, COMMAND, TIMEOUT)).value();
     }
@@ -84,7 +72,7 @@ class ImportedMemberTest {
 
     @Test
     void tombstoneOfAnEarlierGroupDoesNotDeleteAnImport() {
-        rebuild(3);
+        fleet.rebuild(3);
         for (int host = 1; host <= 3; host++) {
             fleet.await(fleet.host(host).stopReplica(1));
             fleet.await(fleet.host(host).groups().deleteReplica(1));

@@ -23,18 +23,6 @@ class InactiveMemberTest {
 
     private final Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY).create(1, 3);
 
-    private void wipe(int host) {
-        fleet.crash(host);
-        fleet.stage.wipe("h" + host);
-        fleet.start(host);
-        fleet.stage.runFor(2_000);
-    }
-
-    private void rebuild(int host) {
-        wipe(host);
-        fleet.await(fleet.host(1).addMember(1, "h" + host, "", TIMEOUT));
-    }
-
     private void bootstrap(Map<Long, String> members, int... hosts) {
         for (int host : hosts) {
             fleet.host(host)
@@ -58,7 +46,7 @@ class InactiveMemberTest {
 
     @Test
     void wipedHostThatFirstBootstrapsAGroupWithANewHostIsRefused() {
-        wipe(3);
+        fleet.wipe(3);
         fleet.start(5);
         fleet.stage.runFor(2_000);
         bootstrap(Map.of(3L, "h3", 5L, "h5"), 3, 5);
@@ -72,7 +60,7 @@ class InactiveMemberTest {
 
     @Test
     void wipedHostThatHasJoinedCanBootstrapAGroupWithANewHost() {
-        rebuild(3);
+        fleet.rebuild(3);
         fleet.start(5);
         fleet.stage.runFor(2_000);
         bootstrap(Map.of(3L, "h3", 5L, "h5"), 3, 5);
@@ -106,7 +94,7 @@ class InactiveMemberTest {
     @ValueSource(booleans = {false, true})
     void memberStartsAfterAnotherInitialMemberWasReplaced(boolean wasWiped) {
         if (wasWiped) {
-            rebuild(3);
+            fleet.rebuild(3);
         }
         fleet.stage.runFor(2_000);
         fleet.crash(3);
@@ -125,7 +113,7 @@ class InactiveMemberTest {
 
     @Test
     void groupThatWasStartedOnlyOnARebuiltHostWaitsForTheOtherMembers() {
-        rebuild(3);
+        fleet.rebuild(3);
         bootstrap(MEMBERS, 3);
         fleet.stage.runFor(20_000);
         assertThat(hasReplica(1)).isFalse();
@@ -138,7 +126,7 @@ class InactiveMemberTest {
     /** The second store of h3 votes as replica 3. h5 joins while h3 is down, and so meets only its third store. */
     @Test
     void wipedHostNeverReturnsUnderItsOldReplicaId() {
-        rebuild(3);
+        fleet.rebuild(3);
         bootstrap(MEMBERS, 1, 2, 3);
         fleet.await(fleet.host(1).transferLeadership(2, 1, TIMEOUT));
         write(3);

@@ -28,18 +28,6 @@ class UnrecordedMemberTest {
 
     private final Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY).create(1, 3);
 
-    private void wipe(int host) {
-        fleet.crash(host);
-        fleet.stage.wipe("h" + host);
-        fleet.start(host);
-        fleet.stage.runFor(2_000);
-    }
-
-    private void rebuild(int host) {
-        wipe(host);
-        fleet.await(fleet.host(1).addMember(1, "h" + host, "", TIMEOUT));
-    }
-
     private void bootstrap(int... hosts) {
         for (int host : hosts) {
             fleet.host(host).startReplica(GroupConfig.founding(2, host, MEMBERS), fleet.factory("h" + host, 2));
@@ -69,7 +57,7 @@ class UnrecordedMemberTest {
 
     /** The second store of h3 votes as replica 3. Then h3 goes down, and a new leader adds a host, which takes over. */
     private void joinAndLeadWhileH3IsDown(int host) {
-        rebuild(3);
+        fleet.rebuild(3);
         bootstrap(1, 2, 3);
         fleet.await(fleet.host(1).transferLeadership(2, 1, TIMEOUT));
         fleet.await(fleet.host(3).propose(2, COMMAND, TIMEOUT));
@@ -116,14 +104,14 @@ class UnrecordedMemberTest {
     /** The caller has met the new store of h4, and the leader has not. h3 is only down. */
     @Test
     void replacingAWipedMemberKeepsAnotherThatIsDown() {
-        rebuild(3);
+        fleet.rebuild(3);
         fleet.start(5);
         fleet.stage.runFor(2_000);
         fleet.create(2, 5);
         fleet.crash(3);
         fleet.await(fleet.host(1).transferLeadership(2, 2, TIMEOUT));
         fleet.stage.partition(List.of("h2"), List.of("h4"));
-        wipe(4);
+        fleet.wipe(4);
 
         CompletableFuture<Membership> added = fleet.host(1).addMember(2, "h4", "", TIMEOUT);
         fleet.stage.runFor(500);
@@ -139,7 +127,7 @@ class UnrecordedMemberTest {
     @ParameterizedTest
     @ValueSource(ints = {150, 200, 250, 300, 400})
     void addMemberThatTimesOutDoesNotRemoveTheHost(int timeoutMs) {
-        rebuild(3);
+        fleet.rebuild(3);
         importOn(2, 1, 2);
         fleet.stage.runFor(2_000);
         fleet.await(fleet.host(1).transferLeadership(2, 1, TIMEOUT));
