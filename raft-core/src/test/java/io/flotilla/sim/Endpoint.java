@@ -150,7 +150,7 @@ final class Endpoint implements Transport {
         lane.sent++;
         scratch.wrap(bytes);
         if (world.isJudged()) {
-            world.facts().onFrame(host, scratch, bytes.length);
+            world.facts().onFrame(host, lane.target, scratch, bytes.length);
         }
         if (bytes[FrameCodec.TYPE_OFFSET] == FrameType.REQUEST.code() && network.isOverheard(host.index())) {
             overhear(lane, bytes);

@@ -44,6 +44,7 @@ public final class Facts {
     private final WitnessLogs logs = new WitnessLogs();
     private final Map<Coverage, Long> coverage = new EnumMap<>(Coverage.class);
     private int sender;
+    private int receiver;
 
     public Facts(World world) {
         this.world = world;
@@ -77,10 +78,11 @@ public final class Facts {
         return true;
     }
 
-    /** A frame leaves a host. */
-    public void onFrame(SimHost host, DirectBuffer frame, int length) {
+    /** A frame leaves a host for the host with index {@code target}. */
+    public void onFrame(SimHost host, int target, DirectBuffer frame, int length) {
         byte type = frame.getByte(FrameCodec.TYPE_OFFSET);
         sender = host.index();
+        receiver = target;
         try {
             if (type == FrameType.MESSAGES.code() || type == FrameType.CONTROL.code()) {
                 scan.scan(frame, 0, length, sink);
@@ -108,7 +110,7 @@ public final class Facts {
         }
         boolean asked = request instanceof HostRequest.Transfer
                 ? host.wasAskedToTransfer(request.groupId())
-                : !(request instanceof HostRequest.Reconfigure) || host.wasAskedToReconfigure(request.groupId());
+                : !(request instanceof HostRequest.Reconfigure) || wasAskedToChange(host, request.groupId());
         world.expect(
                 asked,
                 Invariant.ISOLATION,
@@ -127,6 +129,9 @@ public final class Facts {
                     wasAsked(host, group.id, call),
                     Invariant.ISOLATION,
                     host + " forwards a call to " + group + " that nobody made: " + call);
+            if (call instanceof GroupCall.Change) {
+                group.askedToChange.set(receiver);
+            }
         } else if (kind == EntryKind.SESSION) {
             SessionModel.Step step = SessionModel.Step.decode(payload, 0, payload.length);
             if (step.operation() == SessionEntry.COMMAND || !world.shape().is(Setting.SESSIONS)) {
@@ -135,6 +140,11 @@ public final class Facts {
         } else {
             world.checkers().onForward(host, group, Chain.hashOf(new UnsafeBuffer(payload), 0, payload.length));
         }
+    }
+
+    /** A leader that steps down while it serves the membership change of another host sends it to the new leader. */
+    private boolean wasAskedToChange(SimHost host, long group) {
+        return host.wasAskedToReconfigure(group) || group(group).askedToChange.get(host.index());
     }
 
     private boolean wasAsked(SimHost host, long group, GroupCall call) {
@@ -410,13 +420,22 @@ public final class Facts {
         GroupFacts group = group(groupId);
         ReplicaFacts replica = group.replica(replicaId);
         if (index > group.committed.last()) {
-            boolean alone = group.members(replica.disk, index).isAlone(); // who leads without a word to anybody
+            // A single voter is elected without any message, and commits the entries of earlier memberships with its
+            // own.
+            long last = replica.disk.last();
+            boolean aloneAtIndex = group.members(replica.disk, index).isAlone();
+            boolean aloneSince = !aloneAtIndex
+                    && replica.ledTerm != replica.durableTerm
+                    && group.members(replica.disk, last).isAlone()
+                    && replica.disk.term(last) == replica.durableTerm
+                    && replica.durableVote == replica.id;
+            boolean alone = aloneAtIndex || aloneSince;
             if (!alone && replica.ledTerm == 0) {
                 throw world.violated(
                         Invariant.STATE_MACHINE_SAFETY,
                         group + " replica " + replicaId + " applies " + index + ", which no leader said is committed");
             }
-            advance(group, replica, index, alone ? replica.durableTerm : replica.ledTerm);
+            advance(group, replica, aloneSince ? last : index, alone ? replica.durableTerm : replica.ledTerm);
         }
         world.checkers().onApply(group, replica, index, command, state, answer);
         replica.applied = index;

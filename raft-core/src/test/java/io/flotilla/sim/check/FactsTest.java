@@ -23,7 +23,7 @@ class FactsTest {
 
     private static void hears(Tap tap, FrameType type) {
         byte[] frame = TestFrames.frame(type, new byte[] {1, 2, 3, 4, 5});
-        tap.facts.onFrame(tap.world.hosts().get(0), new UnsafeBuffer(frame), frame.length);
+        tap.facts.onFrame(tap.world.hosts().get(0), 1, new UnsafeBuffer(frame), frame.length);
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.flotilla.model.EntryKind;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.SimHost;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
@@ -38,6 +39,8 @@ public final class GroupFacts {
     long groupUid;
     /** Index of the last command among what is committed. */
     long committedCommand;
+    /** The hosts, by index, to which another host has forwarded a membership change. */
+    final BitSet askedToChange = new BitSet();
 
     /** @param founders hostId by replica */
     GroupFacts(long id, Map<Long, String> founders) {

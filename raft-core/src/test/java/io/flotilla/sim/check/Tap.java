@@ -167,7 +167,7 @@ final class Tap {
             System.arraycopy(parts.array(i), parts.offset(i), frame, at, parts.length(i));
             at += parts.length(i);
         }
-        facts.onFrame(hostOf(fromHostOf), new UnsafeBuffer(frame), frame.length);
+        facts.onFrame(hostOf(fromHostOf), 0, new UnsafeBuffer(frame), frame.length);
     }
 
     /** A leader says how far the log is committed. */
