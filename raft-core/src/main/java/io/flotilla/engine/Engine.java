@@ -174,6 +174,7 @@ public final class Engine {
                 distantProposals,
                 pins,
                 stores::tell,
+                host -> !stores.counts(host),
                 events,
                 addresses,
                 destroyed,

@@ -23,12 +23,14 @@ import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.Transport;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The state and services shared by a host's step workers.
  *
  * @param distantProposals limits proposals for groups with no local replica
  * @param hostNews sends periodic host-level messages to peers; called by one worker
+ * @param awaitsStore whether the messages of a host are dropped until the log store has recorded its restart
  */
 record EngineContext(
         EngineConfig config,
@@ -49,6 +51,7 @@ record EngineContext(
         ProposalLimit distantProposals,
         PeerIncarnations pins,
         Consumer<Outbound> hostNews,
+        Predicate<String> awaitsStore,
         GroupEvents events,
         AddressBook addresses,
         DestroyedGroups destroyed,

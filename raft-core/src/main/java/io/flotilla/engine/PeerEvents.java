@@ -53,9 +53,18 @@ record PeerEvents(
         }
     }
 
-    /** Repeats the features of the hosts that are down, which cannot announce them. Called about once a second. */
-    void reportAbsentHosts() {
+    /**
+     * Repeats what peers must learn even if a frame is lost: which of their stores is pinned here, and the features of the
+     * hosts that are down, which cannot announce them. Called about once a second.
+     */
+    void repeatAnnouncements() {
         Map<String, Transport.ConnectionInfo> connections = new TreeMap<>(transport.connections());
+        connections.forEach((host, connection) -> {
+            Long pin = peers.durablePin(host);
+            if (pin != null && connection.connected()) {
+                outbound.send(host, new HostMessage.Pinned(pin));
+            }
+        });
         for (HostMessage.PeerFeatures report : peers.reports().all()) {
             Transport.ConnectionInfo own = connections.get(report.hostId());
             if (own != null && !own.connected()) {

@@ -12,6 +12,7 @@ import io.flotilla.engine.lifecycle.RemovalProbe;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
 import io.flotilla.engine.log.Compaction;
 import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.log.ReadStall;
 import io.flotilla.engine.log.RecordWrites;
 import io.flotilla.engine.routing.PendingForwards;
 import io.flotilla.engine.routing.RemoteGroupRouter;
@@ -87,6 +88,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     private final ActiveReplicas groups;
     private final Outbound outbound;
     private final PendingWrites writes = new PendingWrites();
+    private final ReadStall reads;
     private final CallbackExecutor userCode;
     private final RequestForwarder forwarding;
     private final SnapshotSaves saves;
@@ -112,6 +114,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         EngineConfig config = context.config();
         this.timers = new Timers(config, context.clock().nanoTime());
         this.groups = new ActiveReplicas(timers);
+        this.reads = new ReadStall(context.logReader());
         this.outbound = new Outbound(context.transport());
         this.userCode = new CallbackExecutor(context.completions(), context.applyPool(), config.applyWithStep());
         PendingForwards forwards = new PendingForwards(number, context.random().nextLong());
@@ -499,7 +502,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         context.transfers().watch(timers.nowNs());
         if (number == 0) {
             context.hostNews().accept(outbound);
-            peerEvents.reportAbsentHosts();
+            peerEvents.repeatAnnouncements();
         }
         orphans.lookAround(timers.nowNs());
         frames.memberStarts().lookAround();
@@ -523,7 +526,13 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
 
     @Override
     public long storeSilentNs() {
-        return context.storeSilence().note(number, writes.silentNs(timers.protocolNowNs()));
+        long nowNs = timers.protocolNowNs();
+        return context.storeSilence().note(number, Math.max(writes.silentNs(nowNs), reads.stalledNs(nowNs)));
+    }
+
+    @Override
+    public boolean awaitsStore(String hostId) {
+        return context.awaitsStore().test(hostId);
     }
 
     @Override

@@ -80,7 +80,7 @@ public final class HostStatus {
         }
         long commitMs = engine.commitUnderWayMs();
         if (commitMs >= SLOW_COMMIT_MS) {
-            lines.add("a log store commit has been running for " + commitMs + " ms: the disk is slow or stalled");
+            lines.add("the log store has not answered for " + commitMs + " ms: the disk is slow or stalled");
         }
         lines.addAll(lifecycle.joining());
         lifecycle

@@ -62,6 +62,7 @@ final class StillWorker {
                         new ProposalLimit(1 << 20, new MemoryBudget(1 << 20)),
                         new PeerIncarnations("h1", 1),
                         outbound -> {},
+                        host -> false,
                         GroupEvents.NONE,
                         new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>()),
                         new DestroyedGroups(Map.of()),

@@ -68,6 +68,19 @@ class HibernationTest {
     }
 
     @Test
+    void idleLeaderWhoseLogReadsHangHandsOverSoThatAFollowerCatchesUp() {
+        Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY).create(1, 3);
+        fleet.crash(3);
+        long index = fleet.write(1).index();
+        fleet.stage.runFor(10_000);
+        fleet.stage.hang("h1", "log-reader");
+        fleet.start(3);
+
+        fleet.until(() -> fleet.host(3).info(1).appliedIndex() >= index);
+        assertThat(fleet.host(1).status()).contains("the log store has not answered");
+    }
+
+    @Test
     void isolatedSleepingLeaderServesNoReadAndStepsDown() {
         fleet.mute(1, 2);
         fleet.mute(1, 3);

@@ -35,6 +35,16 @@ class RoutingTest {
     }
 
     @Test
+    void newHostReachesALeaderWhoseFirstFramesToItWereLost() {
+        fleet.stage.setLoss("h1", "h5", 100);
+        fleet.start(5);
+        fleet.stage.runFor(2_000);
+        fleet.stage.heal();
+
+        assertThat(fleet.write(5).value()).isEqualTo(1);
+    }
+
+    @Test
     void membershipCallsAndTransfersReachTheLeader() {
         long index = fleet.await(outsider.membership(1, TIMEOUT)).index();
         fleet.await(outsider.transferLeadership(1, "h3", TIMEOUT));

@@ -61,6 +61,18 @@ class WitnessTest {
         assertThat(fleet.count(2)).isEqualTo(1L);
     }
 
+    /** h1 drops the messages of h2 until it has recorded the restart, which its store cannot do. */
+    @Test
+    void leaderWithAStalledStoreStepsDownForAVoterThatHasRestarted() {
+        fleet.write(1);
+        fleet.stage.runFor(500);
+        fleet.stage.hangStore("h1", true);
+        fleet.restart(2);
+
+        fleet.until(() -> fleet.host(2).info(1).role().equals("leader"));
+        assertThat(fleet.write(2).value()).isEqualTo(3);
+    }
+
     @Test
     void groupWaitsForTheOnlyCopy() {
         fleet.crash(2);

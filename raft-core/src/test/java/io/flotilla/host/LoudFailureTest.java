@@ -95,7 +95,7 @@ class LoudFailureTest {
             CompletableFuture<ProposalResult> late = solo.host.propose(1, COMMAND, Duration.ofMillis(100));
             assertThat(late.handle((value, cause) -> cause).join())
                     .isInstanceOf(FlotillaException.DeadlineExceeded.class);
-            solo.awaitStatus("commit has been running for");
+            solo.awaitStatus("log store has not answered for");
             store[0].letGo();
             assertThat(solo.host.propose(1, COMMAND, SoloHost.TIMEOUT).join().value())
                     .isEqualTo(2);

@@ -10,6 +10,7 @@ import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,9 @@ public final class LogReader implements EngineAgent {
     private final LogDb store;
     /** Bounded: a replica has at most one question per member, and one of its own, under way. */
     private final ManyToOneConcurrentLinkedQueue<Task> inbox = new ManyToOneConcurrentLinkedQueue<>();
+
+    private final AtomicLong submitted = new AtomicLong();
+    private final AtomicLong answered = new AtomicLong();
 
     private AgentRunner.@Nullable Running running;
 
@@ -33,11 +37,22 @@ public final class LogReader implements EngineAgent {
 
     /** Asks for a range. By step workers. */
     public void submit(Replica replica, Update.RangeWanted range, Inbox owner) {
+        submitted.incrementAndGet();
         inbox.add(new Task(replica, range, owner));
         AgentRunner.Running handle = running;
         if (handle != null) {
             handle.wake();
         }
+    }
+
+    /** The number of reads that have ended. Any thread. */
+    long answered() {
+        return answered.get();
+    }
+
+    /** The number of reads that were asked for. Any thread. */
+    long submitted() {
+        return submitted.get();
     }
 
     @Override
@@ -54,6 +69,7 @@ public final class LogReader implements EngineAgent {
         } catch (LogDbException e) {
             failure = e.getMessage();
         }
+        answered.incrementAndGet();
         task.owner.report(new WorkerEvent.Range(task.replica, range.member(), range.low(), blocks, failure));
         return 1;
     }

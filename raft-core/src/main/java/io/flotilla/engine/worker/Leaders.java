@@ -8,6 +8,7 @@ import io.flotilla.replica.Replica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -129,14 +130,18 @@ public final class Leaders {
      * store, and with their heartbeats they keep others from leading. Whoever cannot be succeeded in order, because the
      * others lack entries that only this store has, resigns; the others elect one of themselves.
      */
-    void leaveForStore(long silentNs, long now) {
+    void leaveForStore(long silentNs, long now, Predicate<String> awaitsStore) {
         if (handOver(now)) {
             LOG.warn(
                     "the log store has stalled for {} ms; transferring leadership to other hosts",
                     TimeUnit.NANOSECONDS.toMillis(silentNs));
         }
         for (Replica leader : new ArrayList<>(leaders)) {
-            if (silentNs > RESIGN_NS + 2 * leader.electionTimeoutNs() && successor(leader, now) != 0) {
+            // A voter that has restarted cannot be heard before the stalled store has recorded that.
+            if (silentNs > RESIGN_NS + 2 * leader.electionTimeoutNs()
+                    && (successor(leader, now) != 0
+                            || leader.raft().membership().voters().values().stream()
+                                    .anyMatch(awaitsStore))) {
                 groups.input(leader, RESIGN);
             }
         }

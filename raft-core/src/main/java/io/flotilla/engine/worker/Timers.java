@@ -53,6 +53,9 @@ public final class Timers {
         /** How long the log store has been stalled, in nanoseconds. */
         long storeSilentNs();
 
+        /** Whether the messages of a host are dropped until the log store has recorded its restart. */
+        boolean awaitsStore(String hostId);
+
         /** Compacts logs. */
         void compact();
 
@@ -156,7 +159,7 @@ public final class Timers {
             worker.lookAround();
             long silentNs = worker.storeSilentNs();
             if (silentNs > STORE_PATIENCE_NS) {
-                groups.leaders().leaveForStore(silentNs, now);
+                groups.leaders().leaveForStore(silentNs, now, worker::awaitsStore);
             }
         }
         if (now - compactionAtNs >= 0

@@ -143,8 +143,8 @@ public final class Readiness implements AutoCloseable {
 
     private static boolean hasFullOrStalledDisk(HostHealth health) {
         return health.problems().stream()
-                .anyMatch(problem ->
-                        problem.contains("is full") || problem.startsWith("a log store commit has been running"));
+                .anyMatch(
+                        problem -> problem.contains("is full") || problem.startsWith("the log store has not answered"));
     }
 
     /** What an operator has to do, if anything; ends with a space. */
