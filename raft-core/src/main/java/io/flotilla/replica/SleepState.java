@@ -23,6 +23,9 @@ public final class SleepState {
     public boolean queued;
     /** Whether the pacer has admitted an election for it since it last knew a leader. */
     public boolean triedElection;
+    /** Whether it has been asked for its vote since it was queued, so that another replica is holding the election. */
+    public boolean sawCandidate;
+
     /** The membership in which it last offered or agreed to sleep, so that others may rely on it; null if none do. */
     public @Nullable Membership sleptIn;
     /** The host of the leader whose offer it accepted; empty if it made the offer. Valid while {@link #sleptIn} is set. */

@@ -74,6 +74,7 @@ final class ElectionPacer {
 
     /** Queues a suspended replica. It keeps its place if it is in a regular queue, or in the right retry queue. */
     void enqueue(Replica replica, boolean urgent, long nowNs) {
+        replica.sleep().sawCandidate = false;
         RetryQueue retry = retryQueueOf(replica);
         if (later.isEmpty()) {
             laterSinceNs = nowNs;
@@ -139,6 +140,7 @@ final class ElectionPacer {
     /** The pre-vote of a peer that cannot win must not cost the first candidate its turn. */
     private static boolean isAwakeWithoutElection(Replica replica) {
         return replica.isActive()
+                && !replica.sleep().sawCandidate
                 && replica.raft().role() == RoleKind.FOLLOWER
                 && replica.raft().leaderId() == 0;
     }

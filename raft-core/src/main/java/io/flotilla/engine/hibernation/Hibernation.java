@@ -213,6 +213,8 @@ public final class Hibernation implements SleepPolicy {
         }
         if (message instanceof Message.ReadIndexRequest) {
             replica.sleep().onRequest(timers.protocolNowNs());
+        } else if (message instanceof Message.RequestVote) {
+            replica.sleep().sawCandidate = true;
         }
         return true;
     }

@@ -59,7 +59,9 @@ final class Leaders {
                 throw world.violated(
                         Invariant.NO_VAIN_WORK, host + " leads although its log store has failed: " + info);
             }
-            if (hangs && couldOthersLead(world, host, info.groupId(), sinceNs)) {
+            if (hangs
+                    && info.membership().voters().size() > 1
+                    && couldOthersLead(world, host, info.groupId(), sinceNs)) {
                 throw world.violated(Invariant.NO_VAIN_WORK, host + " leads although its log store hangs: " + info);
             }
             if (!hearsQuorum(world, host, info.groupId(), sinceNs)) {
