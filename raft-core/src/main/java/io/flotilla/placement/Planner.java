@@ -131,6 +131,7 @@ public final class Planner {
             if (replica.target() == MemberRole.VOTER) {
                 PlannedHost host = host(replica.hostId());
                 boolean gone = replica.lost()
+                        || replica.state() == ReplicaRole.REMOVED
                         || host.dead
                         || host.state.downFor().compareTo(STALLED) >= 0
                         || replica.blockedFor().compareTo(STALLED) >= 0;

@@ -163,6 +163,23 @@ class PlannerProperties {
                 .isEqualTo(List.of("c"));
     }
 
+    @Example
+    void moveToAnInitialMemberThatNeverBecomesActiveIsPlannedAgain() {
+        PlacementConfig.Host staying = new PlacementConfig.Host("", "", false);
+        PlacementConfig config = PlacementConfig.of(0, 1, 1, Map.of("a", staying, "b", staying));
+        List<ClusterView.Replica> replicas = List.of(
+                new ClusterView.Replica("a", MemberRole.VOTER, MemberRole.LEAVING, false, ReplicaRole.LEADER, 2),
+                new ClusterView.Replica("b", MemberRole.VOTER, MemberRole.VOTER, false, ReplicaRole.REMOVED, 0));
+        ClusterView view = new ClusterView(
+                new TreeMap<>(Map.of("a", ClusterView.Host.UP, "b", ClusterView.Host.UP)),
+                List.of(new ClusterView.Group(0, "a", 1, 2, 2, replicas)));
+
+        assertThat(Planner.plan(config, view))
+                .singleElement()
+                .extracting(Move::to)
+                .isEqualTo(List.of("a"));
+    }
+
     private static List<String> sample(List<String> from, int count, Random random) {
         List<String> all = new ArrayList<>(from);
         Collections.shuffle(all, random);
