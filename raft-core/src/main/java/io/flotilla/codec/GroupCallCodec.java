@@ -36,6 +36,11 @@ public final class GroupCallCodec {
 
     private GroupCallCodec() {}
 
+    /** Whether an encoded call is a {@link GroupCall.Query}. */
+    public static boolean isQuery(byte[] call) {
+        return call.length > 0 && call[0] == QUERY;
+    }
+
     /** @throws IllegalArgumentException if a name or address is too long */
     public static byte[] encode(GroupCall call) {
         if (call instanceof GroupCall.Query query) {

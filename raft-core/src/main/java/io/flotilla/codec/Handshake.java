@@ -57,6 +57,8 @@ public record Handshake(
     public static final long HOST_CALLS = 128;
     /** Feature: reads the flag by which an acknowledgement says that its sender is restoring a snapshot. */
     public static final long RESTORING_ACKS = 4096;
+    /** Feature: awake groups rely on pulses in place of heartbeats ({@link HostMessage.Support}, {@link HostRequest.Echo}). */
+    public static final long SUPPORT = 8192;
 
     /** The one protocol version there is. */
     public static final int PROTOCOL_VERSION = 1;

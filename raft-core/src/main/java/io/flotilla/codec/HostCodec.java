@@ -7,10 +7,12 @@ import io.flotilla.codec.HostMessage.Orphan;
 import io.flotilla.codec.HostMessage.OtherGroup;
 import io.flotilla.codec.HostMessage.Pinned;
 import io.flotilla.codec.HostMessage.StoreAt;
+import io.flotilla.codec.HostMessage.Support;
 import io.flotilla.config.Limits;
 import io.flotilla.model.Membership;
 import io.flotilla.spi.BadFrameException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 
@@ -22,7 +24,9 @@ import org.agrona.DirectBuffer;
  * kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders},
  * kind 13 {@link HostMessage.Pulse} {@code u8 worker, i64 epoch, u8 notice, i64 groupId, i32 timeoutMs},
  * kind 14 {@link HostMessage.PeerFeatures} {@code name hostId, i64 store, i64 opening, i64 features},
- * kinds 15 and 16 as in {@link InitialMemberCodec}. Written by {@link FrameWriter}.
+ * kinds 15 and 16 as in {@link InitialMemberCodec},
+ * kind 17 {@link HostMessage.Support} {@code u8 step (0 offer, 1 accept, 2 withdraw), i64 groupId, i64 groupUid, i64 replicaId,
+ * i64 term, u8 worker, i64 epoch}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -40,6 +44,10 @@ public final class HostCodec {
     private static final int PEER_FEATURES = 14;
     private static final int INITIAL_MEMBER_QUERY = 15;
     private static final int INITIAL_MEMBER_ANSWER = 16;
+    private static final int SUPPORT = 17;
+    private static final List<Support.Step> SUPPORT_STEPS =
+            List.of(Support.Step.OFFER, Support.Step.ACCEPT, Support.Step.WITHDRAW);
+    private static final int SUPPORT_LENGTH = 2 * Byte.BYTES + 5 * Long.BYTES;
     private static final int PULSE_LENGTH = 2 * Byte.BYTES + 2 * Long.BYTES + Integer.BYTES;
     private static final int ORPHAN_LENGTH = 3 * Long.BYTES;
     private static final int OTHER_GROUP_HEAD = 2 * Long.BYTES + 2;
@@ -97,10 +105,26 @@ public final class HostCodec {
                 case PEER_FEATURES -> sink.accept(readPeerFeatures(body));
                 case INITIAL_MEMBER_QUERY -> sink.accept(InitialMemberCodec.readQuery(body));
                 case INITIAL_MEMBER_ANSWER -> sink.accept(InitialMemberCodec.readAnswer(body, buffer, records));
+                case SUPPORT -> sink.accept(readSupport(readAll(body, SUPPORT_LENGTH)));
                 default -> skipped++;
             }
         }
         return skipped;
+    }
+
+    private static Support readSupport(PayloadReader body) throws BadFrameException {
+        int step = body.readByte();
+        if (step >= SUPPORT_STEPS.size()) {
+            throw new BadFrameException("a support step must be 0 to 2, found " + step);
+        }
+        return new Support(
+                SUPPORT_STEPS.get(step),
+                body.readLong(),
+                body.readLong(),
+                body.readLong(),
+                body.readLong(),
+                body.readByte(),
+                body.readLong());
     }
 
     private static HostMessage readPeerFeatures(PayloadReader body) throws BadFrameException {
@@ -160,6 +184,9 @@ public final class HostCodec {
         }
         if (message instanceof HostMessage.Pulse) {
             return RecordWalker.HEADER_LENGTH + PULSE_LENGTH;
+        }
+        if (message instanceof Support) {
+            return RecordWalker.HEADER_LENGTH + SUPPORT_LENGTH;
         }
         if (message instanceof HostMessage.PeerFeatures report) {
             int name = report.hostId().getBytes(StandardCharsets.UTF_8).length;
@@ -245,6 +272,15 @@ public final class HostCodec {
         } else if (message instanceof HostMessage.InitialMemberAnswer answer) {
             InitialMemberCodec.append(frame, answer);
             return INITIAL_MEMBER_ANSWER;
+        } else if (message instanceof Support support) {
+            frame.appendByte(SUPPORT_STEPS.indexOf(support.step()));
+            frame.appendLong(support.groupId());
+            frame.appendLong(support.groupUid());
+            frame.appendLong(support.replicaId());
+            frame.appendLong(support.term());
+            frame.appendByte(support.worker());
+            frame.appendLong(support.epoch());
+            return SUPPORT;
         }
         throw new AssertionError("no encoding for message type " + message.getClass());
     }

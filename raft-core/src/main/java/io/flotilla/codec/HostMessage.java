@@ -59,6 +59,24 @@ public sealed interface HostMessage {
     record Pulse(int worker, long epoch, boolean notice, long groupId, int timeoutMs) implements HostMessage {}
 
     /**
+     * A step in the agreement of a leader and a member to rely on each other's pulses. It travels in the same frames as
+     * pulses, so it keeps its order with the notices that end the agreement.
+     *
+     * @param replicaId the sender
+     * @param worker the sender's step worker
+     * @param epoch of that worker's pulses; the step counts only if no notice is missing
+     */
+    record Support(Step step, long groupId, long groupUid, long replicaId, long term, int worker, long epoch)
+            implements HostMessage {
+        /** The leader offers, a member accepts, or a member asks for heartbeats again. */
+        public enum Step {
+            OFFER,
+            ACCEPT,
+            WITHDRAW
+        }
+    }
+
+    /**
      * The feature bits of a third host, as far as the sender knows them.
      *
      * @param store the store incarnation in the handshake that announced them; 0 if unknown

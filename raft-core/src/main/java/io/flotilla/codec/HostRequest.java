@@ -134,4 +134,22 @@ public sealed interface HostRequest {
             return 0;
         }
     }
+
+    /**
+     * A marker that queues behind the sender's data. Its reply follows the answers to that data, so a message that is still
+     * unanswered then was lost. {@code requestId} is returned unchanged.
+     *
+     * @param groupId selects the step worker on both hosts
+     */
+    record Echo(long requestId, long groupId, boolean isReply) implements HostRequest {
+        @Override
+        public long groupUid() {
+            return 0;
+        }
+
+        @Override
+        public int timeoutMs() {
+            return 0;
+        }
+    }
 }

@@ -41,6 +41,7 @@ import org.agrona.DirectBuffer;
  *   9 WitnessInvite i64 from, i64 to, i64 store
  *  10 WitnessSnapshot i64 index, i64 term, i64 checksum, file to the end of the record
  *  11 Sleep        u8 step (0 offer, 1 accept, 2 wake), i64 term, i64 index, i64 epoch
+ *  12 Echo         u8 is a reply
  * RESPONSE  every record: i64 requestId; then
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text
@@ -63,6 +64,7 @@ public final class RequestCodec {
     private static final int WITNESS_INVITE = 9;
     private static final int WITNESS_SNAPSHOT = 10;
     private static final int SLEEP = 11;
+    private static final int ECHO = 12;
     private static final List<HostRequest.Sleep.Step> STEPS =
             List.of(HostRequest.Sleep.Step.OFFER, HostRequest.Sleep.Step.ACCEPT, HostRequest.Sleep.Step.WAKE);
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
@@ -93,7 +95,7 @@ public final class RequestCodec {
         records.wrapFrame(buffer, offset, length);
         int skipped = 0;
         while (records.next()) {
-            if (records.kind() < PROPOSE || records.kind() > SLEEP) {
+            if (records.kind() < PROPOSE || records.kind() > ECHO) {
                 skipped++;
                 continue;
             }
@@ -131,6 +133,11 @@ public final class RequestCodec {
         }
         if (kind == PROPOSE) {
             return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()));
+        }
+        if (kind == ECHO) {
+            HostRequest echo = new HostRequest.Echo(requestId, groupId, body.readBoolean());
+            body.requireEnd();
+            return echo;
         }
         if (kind == SLEEP) {
             return readSleep(requestId, groupId, groupUid, body);
@@ -300,6 +307,8 @@ public final class RequestCodec {
             return REQUEST_LENGTH + 3 * Long.BYTES + snapshot.file().length;
         } else if (request instanceof HostRequest.Sleep) {
             return REQUEST_LENGTH + Byte.BYTES + 3 * Long.BYTES;
+        } else if (request instanceof HostRequest.Echo) {
+            return REQUEST_LENGTH + Byte.BYTES;
         }
         return REQUEST_LENGTH + (request instanceof HostRequest.WitnessInvite ? 3 : 1) * Long.BYTES;
     }
@@ -357,6 +366,8 @@ public final class RequestCodec {
             frame.appendLong(sleep.term());
             frame.appendLong(sleep.index());
             frame.appendLong(sleep.epoch());
+        } else if (request instanceof HostRequest.Echo echo) {
+            frame.appendByte(echo.isReply() ? 1 : 0);
         } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
             frame.appendLong(snapshot.index());
             frame.appendLong(snapshot.term());
@@ -405,6 +416,8 @@ public final class RequestCodec {
             return WITNESS_SNAPSHOT;
         } else if (request instanceof HostRequest.Sleep) {
             return SLEEP;
+        } else if (request instanceof HostRequest.Echo) {
+            return ECHO;
         } else if (request instanceof Transfer) {
             return TRANSFER;
         }

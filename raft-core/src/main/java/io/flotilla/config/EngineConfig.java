@@ -22,9 +22,10 @@ import io.flotilla.FlotillaException;
  *     is replaced, up to {@link Limits#MAX_REPLACED_THREADS}
  * @param maxBytesInMemory the limit on bytes of unapplied proposals across all groups, at least 2 MiB; further
  *     proposals fail with {@link FlotillaException.Busy}
- * @param hibernation whether idle groups stop their heartbeats; a group does so only if all its hosts allow it
+ * @param hibernation whether groups rely on the liveness of hosts in place of heartbeats, and sleep when idle; a
+ *     group sleeps only if all its hosts allow it
  * @param maxElections the limit on concurrent elections per step worker, at least 1; other groups wait for their turn,
- *     unless they have a request. Retries, and groups with an unreachable quorum, each have a limit of the same size
+ *     and up to 256 that have a request go first. Retries, and groups with an unreachable quorum, each have a limit of the same size
  */
 public record EngineConfig(
         int stepWorkers,

@@ -102,7 +102,6 @@ public final class Engine {
     private final DestroyedGroups destroyed;
     private final Measurements metrics;
     private final boolean joinsUntilBootstrap;
-    private final boolean hibernates;
 
     /** This store has joined groups, or is about to. */
     private volatile boolean joins;
@@ -130,7 +129,6 @@ public final class Engine {
         this.store = store;
         this.transport = transport;
         this.clock = clock;
-        this.hibernates = config.engine().hibernation();
         this.metrics = new Measurements(config.metrics(), clock);
         this.destroyed = new DestroyedGroups(store.records());
         this.joinsUntilBootstrap = config.resolver() != null && config.joining() == null;
@@ -269,8 +267,11 @@ public final class Engine {
         return clock;
     }
 
-    boolean hibernates() {
-        return hibernates;
+    /** The feature bits for hibernation and support. */
+    long livenessFeatures() {
+        return context.config().hibernation()
+                ? Handshake.HIBERNATION | (context.limits().support() ? Handshake.SUPPORT : 0)
+                : 0;
     }
 
     public Measurements metrics() {

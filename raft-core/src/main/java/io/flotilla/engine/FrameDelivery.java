@@ -53,6 +53,7 @@ record FrameDelivery(
     void deliver(InboundBatch batch) {
         for (int i = 0; i < batch.messages.size(); i++) {
             deliver(batch.messages.get(i), batch);
+            groups.actIfMany();
         }
         for (int i = 0; i < batch.requests.size(); i++) {
             deliver(batch.requests.get(i), batch);
@@ -67,6 +68,8 @@ record FrameDelivery(
             memberStarts.onInvitation(batch.invitation(invite), invite.store());
         } else if (request instanceof HostRequest.Sleep sleep) {
             hibernation.onSleep(sleep, batch.fromHost);
+        } else if (request instanceof HostRequest.Echo echo) {
+            hibernation.onEcho(echo, batch.fromHost);
         } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
             downloads.onWitnessSnapshot(snapshot, batch.fromHost);
         } else {
@@ -90,7 +93,7 @@ record FrameDelivery(
             if (!hibernation.onMessage(replica, message)) {
                 return;
             }
-            groups.guarded(replica, (r, now) -> r.onMessage(message, now));
+            groups.guarded(replica, message, Replica::onMessage);
         } else if (replica.isForFormer(message, batch.fromHost)) {
             groups.guarded(replica, (r, now) -> r.onMessageForFormer(message, now));
         } else {

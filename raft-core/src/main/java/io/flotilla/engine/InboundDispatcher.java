@@ -67,7 +67,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.CALLS
                         | Handshake.HOST_CALLS
                         | Handshake.RESTORING_ACKS
-                        | (engine.hibernates() ? Handshake.HIBERNATION : 0)
+                        | engine.livenessFeatures()
                         | GroupFeatures.known()
                         | (engine.joins() ? Handshake.JOINS : 0),
                 hostId,
@@ -275,6 +275,8 @@ final class InboundDispatcher implements TransportListener {
                     .onLeaderCount(from, count.leaders(), engine.clock().nanoTime());
         } else if (message instanceof HostMessage.Pulse pulse) {
             engine.reportAll(new WorkerEvent.Pulsed(pulse, from));
+        } else if (message instanceof HostMessage.Support support) {
+            engine.worker(engine.workerOf(support.groupId())).report(new WorkerEvent.Supported(support, from));
         } else if (message instanceof HostMessage.PeerFeatures report) {
             save(
                     engine.pins().isOwn(report.hostId())

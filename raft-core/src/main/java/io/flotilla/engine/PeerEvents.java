@@ -23,6 +23,8 @@ record PeerEvents(
     void deliver(WorkerEvent event) {
         if (event instanceof WorkerEvent.Pulsed pulsed) {
             parts.hibernation().onPulse(pulsed.pulse(), pulsed.fromHost());
+        } else if (event instanceof WorkerEvent.Supported supported) {
+            parts.hibernation().onSupport(supported.support(), supported.fromHost());
         } else if (event instanceof WorkerEvent.Destroyed destroyed) {
             onDestroyed(destroyed.group());
         } else if (event instanceof WorkerEvent.Unreachable lost) {

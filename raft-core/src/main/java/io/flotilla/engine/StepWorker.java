@@ -5,11 +5,13 @@ import io.flotilla.Outcome;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.hibernation.Hibernation;
+import io.flotilla.engine.hibernation.LossDetector;
 import io.flotilla.engine.lifecycle.DeferredRequests;
 import io.flotilla.engine.lifecycle.Drainer;
 import io.flotilla.engine.lifecycle.Lifecycle;
 import io.flotilla.engine.lifecycle.RemovalProbe;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
+import io.flotilla.engine.lifecycle.TransferPacer;
 import io.flotilla.engine.log.Compaction;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.log.ReadStall;
@@ -23,9 +25,9 @@ import io.flotilla.engine.snapshot.SnapshotFetcher;
 import io.flotilla.engine.snapshot.SnapshotSaves;
 import io.flotilla.engine.snapshot.SnapshotSender;
 import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Admission;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Counters;
-import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.InboundBatch;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
@@ -41,6 +43,7 @@ import io.flotilla.request.DelayRequest;
 import io.flotilla.request.DistantProposal;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.FeatureRequest;
+import io.flotilla.request.ForwardedProposal;
 import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
@@ -75,8 +78,10 @@ import org.jspecify.annotations.Nullable;
  * through {@link WorkerServices}, {@code io.flotilla.raft.RaftNode} implements the protocol, and {@link Lifecycle}
  * starts and stops replicas.
  */
-public final class StepWorker implements EngineAgent, Timers.Tasks {
+public final class StepWorker implements EngineAgent {
+    // A short iteration keeps the pulses on time.
     private static final int FRAMES_PER_TURN = 256;
+    private static final int MESSAGES_PER_TURN = 8192;
     private static final int REQUESTS_PER_TURN = 32_768;
     private static final int ORDERS_PER_TURN = 1024;
 
@@ -88,7 +93,6 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     private final ActiveReplicas groups;
     private final Outbound outbound;
     private final PendingWrites writes = new PendingWrites();
-    private final ReadStall reads;
     private final CallbackExecutor userCode;
     private final RequestForwarder forwarding;
     private final SnapshotSaves saves;
@@ -98,7 +102,6 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     private final SnapshotFetcher downloads;
     private final DeferredRequests early;
     private final RemoteGroupRouter elsewhere;
-    private final RemovalProbe orphans;
     private final RecordWrites records;
     private final Compaction compaction;
     private final ReplicaDeletion deletion;
@@ -106,6 +109,9 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     private final FrameDelivery frames;
     private final PeerEvents peerEvents;
     private final Hibernation hibernation;
+    private final Admission admission;
+    private final TransferPacer transfers;
+    private final PeriodicWork periodic;
 
     /** A worker with no replicas; {@code number} is its place among the host's. */
     StepWorker(int number, EngineContext context) {
@@ -113,8 +119,8 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         this.context = context;
         EngineConfig config = context.config();
         this.timers = new Timers(config, context.clock().nanoTime());
-        this.groups = new ActiveReplicas(timers);
-        this.reads = new ReadStall(context.logReader());
+        this.admission = new Admission(inbox, timers, context.limits().groupsInProgress());
+        this.groups = new ActiveReplicas(timers, admission, context.limits().pacedRounds());
         this.outbound = new Outbound(context.transport());
         this.userCode = new CallbackExecutor(context.completions(), context.applyPool(), config.applyWithStep());
         PendingForwards forwards = new PendingForwards(number, context.random().nextLong());
@@ -134,6 +140,8 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         this.saves =
                 new SnapshotSaves(context.saveThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
         this.deletion = new ReplicaDeletion(writes, saves, outbound, userCode, context.destroyed(), context.events());
+        this.transfers =
+                new TransferPacer(groups, timers, userCode, context.limits().pacedRounds(), this::place);
         this.drainer = new Drainer(groups, timers, outbound, context.peers(), forwarding);
         this.services = new WorkerServices(
                 inbox,
@@ -164,16 +172,48 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
                 userCode,
                 this::place);
         this.early = new DeferredRequests(lifecycle, groups, userCode, timers, elsewhere::adopt);
-        this.orphans = new RemovalProbe(context.transport(), groups, outbound, timers.nowNs());
-        this.hibernation =
-                new Hibernation(config, number, context.random().nextLong(), groups, timers, outbound, context.pins());
+        this.hibernation = createHibernation();
         groups.setPolicy(hibernation);
         this.frames = FrameDelivery.create(
                 context, timers, outbound, groups, forwarding, lifecycle, downloads, deletion, hibernation);
+        RemovalProbe orphans = new RemovalProbe(context.transport(), groups, outbound);
         this.peerEvents =
                 new PeerEvents(number, context.pins(), context.transport(), outbound, elsewhere, orphans, frames);
         this.records = new RecordWrites(writes, services);
         this.compaction = new Compaction(groups, timers, context.pins());
+        this.periodic = createPeriodicWork();
+    }
+
+    private Hibernation createHibernation() {
+        return new Hibernation(
+                context.config(),
+                context.limits(),
+                number,
+                context.random().nextLong(),
+                groups,
+                timers,
+                outbound,
+                context.pins(),
+                new LossDetector(groups, timers, outbound, writes));
+    }
+
+    private PeriodicWork createPeriodicWork() {
+        return new PeriodicWork(
+                context,
+                timers,
+                inbox,
+                counters,
+                writes,
+                new ReadStall(context.logReader()),
+                userCode,
+                saves,
+                uploads,
+                early,
+                this::checkWaiting,
+                compaction,
+                drainer,
+                transfers,
+                peerEvents);
     }
 
     // ---- any thread hands over --------------------------------------------------------------------------------------
@@ -207,6 +247,10 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         inbox.runBy(running);
     }
 
+    PeriodicWork periodicWork() {
+        return periodic;
+    }
+
     /** What the worker has done. Any thread. */
     Counters counters() {
         return counters;
@@ -228,10 +272,11 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         long nowNs = context.clock().nanoTime();
         timers.beginTurn(nowNs);
         outbound.beginTurn();
+        admission.beginTurn(groups.count() + groups.suspended());
         int work = drainReports() + drainNetwork();
         groups.act();
         work += drainOrders(ORDERS_PER_TURN) + drainRequests();
-        work += timers.run(this, groups);
+        work += timers.run(periodic, groups);
         groups.act();
         work += flush();
         timers.endTurn(nowNs);
@@ -242,6 +287,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         int count = 0;
         for (WorkerEvent report = inbox.takeReport(); report != null; report = inbox.takeReport()) {
             onReport(report);
+            groups.actIfMany();
             count++;
         }
         return count;
@@ -249,12 +295,15 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
 
     private int drainNetwork() {
         int count = 0;
-        while (count < FRAMES_PER_TURN) {
+        int messages = 0;
+        while (count < FRAMES_PER_TURN && messages < MESSAGES_PER_TURN) {
             InboundBatch batch = inbox.takeFrame();
             if (batch == null) {
+                timers.onDrained();
                 break;
             }
             frames.deliver(batch);
+            messages += batch.messages.size() + batch.requests.size() + batch.responses.size();
             count++;
         }
         return count;
@@ -274,25 +323,43 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
     private int drainRequests() {
         int count = 0;
         while (count < REQUESTS_PER_TURN) {
-            Request request = inbox.takeRequest();
+            Request request = admission.take();
             if (request == null) {
                 break;
             }
             if (groups.find(request.groupId()) == null) {
                 drainOrders(Integer.MAX_VALUE); // the command that starts the replica may still be queued
             }
-            request.start(timers.nowNs());
-            if (!early.queue(request)) {
-                place(request);
-            }
+            admit(request);
             count++;
         }
+        admission.endTurn();
         return count;
+    }
+
+    private void admit(Request request) {
+        if (request.deadlineNs() - timers.nowNs() <= 0 && !(request instanceof DelayRequest)) {
+            userCode.refuse(request, Admission.timedOut(request));
+        } else if (request instanceof ForwardedProposal forwarded) {
+            if (groups.find(request.groupId(), forwarded.groupUid()) != null) {
+                place(forwarded.proposal());
+            } else {
+                userCode.refuse(request, new FlotillaException.NoLeader(request.groupId()));
+            }
+        } else if (!early.queue(request)) {
+            place(request);
+        }
+    }
+
+    private void checkWaiting() {
+        admission.takeLate().forEach(this::admit);
+        early.retry(timers.nowNs(), this::place);
     }
 
     private int flush() {
         outbound.flush();
-        if (!outbound.dropped().isEmpty()) {
+        counters.setMessages(outbound.messages());
+        if (!outbound.dropped().isEmpty() || !outbound.unsent().isEmpty()) {
             outbound.dropped().forEach(groups.leaders()::onUnreachable);
             forwarding.onUnsent(outbound.unsent());
             outbound.forgetDropped();
@@ -306,16 +373,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
 
     @Override
     public long nextDeadlineNs() {
-        return timers.nextDeadlineNs(
-                groups,
-                forwarding.count() > 0
-                        || !early.isEmpty()
-                        || !elsewhere.isEmpty()
-                        || uploads.anyWaiting()
-                        || drainer.hasWaiters()
-                        || hibernation.hasBacklog(),
-                counters.load().isLoaded() || frames.memberStarts().hasWork(),
-                hibernation.nextBeatNs());
+        return periodic.nextDeadlineNs();
     }
 
     @Override
@@ -350,13 +408,16 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             awaitReady(replica, ready);
             return;
         }
-        hibernation.onRequest(replica);
+        if (!hibernation.onRequest(replica, request)) {
+            early.add(request, replica);
+            return;
+        }
         if (request instanceof Proposal proposal) {
             replica.propose(proposal);
         } else if (request instanceof ReadRequest read) {
             replica.read(read);
         } else if (request instanceof TransferRequest transfer) {
-            groups.guarded(replica, (r, now) -> r.transfer(transfer, now));
+            transfers.start(replica, transfer);
         } else if (request instanceof ReconfigureRequest
                 || request instanceof MembershipRequest
                 || request instanceof FeatureRequest) {
@@ -364,7 +425,8 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         } else if (request instanceof SnapshotRequest snapshot) {
             replica.snapshot(snapshot);
         }
-        groups.onPending(replica);
+        admission.onRequest(replica);
+        groups.onPending(replica, request.deadlineNs());
         groups.touch(replica);
     }
 
@@ -375,7 +437,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             return;
         }
         replica.awaitReady(ready);
-        groups.onPending(replica);
+        groups.onPending(replica, ready.deadlineNs());
         if (replica.sleep().isAwake()) {
             groups.touch(replica);
         }
@@ -433,6 +495,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
             Replica replica = groups.find(write.key().groupId(), write.groupUid());
             if (replica != null && replica.key().equals(write.key())) {
                 groups.input(replica, new LocalInput.Durable(write.writeId()));
+                groups.actIfMany();
             }
         }
         writes.finish(task);
@@ -444,7 +507,7 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         boolean synced = task.isSync(); // asked before the replica uses the task again
         String problem = task.syncProblem();
         if (groups.isHere(replica)) {
-            groups.guarded(replica, (r, now) -> r.onApplied(task, now));
+            groups.guarded(replica, task, Replica::onApplied);
             groups.touch(replica);
         } else {
             replica.onApplied(task, timers.protocolNowNs());
@@ -479,72 +542,6 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         }
     }
 
-    // ---- from time to time, by Timers -------------------------------------------------------------------------------
-
-    @Override
-    public void checkDeadlines() {
-        long nowNs = timers.nowNs();
-        groups.checkDeadlines(nowNs);
-        early.retry(nowNs, this::place);
-        forwarding.checkDeadlines();
-        elsewhere.checkDeadlines(timers.nowNs());
-        uploads.sendDue();
-        drainer.poll();
-        hibernation.admitQueued();
-    }
-
-    @Override
-    public void lookAround() {
-        context.applyPool().watch(timers.nowNs());
-        context.readPool().watch(timers.nowNs());
-        context.saveThreads().pool().watch(timers.nowNs());
-        context.hashThreads().watch(timers.nowNs());
-        context.transfers().watch(timers.nowNs());
-        if (number == 0) {
-            context.hostNews().accept(outbound);
-            peerEvents.repeatAnnouncements();
-        }
-        orphans.lookAround(timers.nowNs());
-        frames.memberStarts().lookAround();
-        saves.onRoom();
-        uploads.lookAround();
-        drainer.repeat();
-        downloads.lookAround();
-        lifecycle.installs().lookAround(timers.nowNs());
-        Gauges load = counters.load();
-        load.add("inbound_bytes", inbox.frameBytes());
-        load.add("forwarded_requests", forwarding.count());
-        load.add("early_requests", early.count() + elsewhere.count());
-        load.add("write_batches", writes.inFlight());
-        load.add("user_work", userCode.waiting());
-        groups.tell(load);
-        lifecycle.tell(load);
-        saves.tell(load);
-        load.publish();
-        counters.setSuspended(groups.suspended());
-    }
-
-    @Override
-    public long storeSilentNs() {
-        long nowNs = timers.protocolNowNs();
-        return context.storeSilence().note(number, Math.max(writes.silentNs(nowNs), reads.stalledNs(nowNs)));
-    }
-
-    @Override
-    public boolean awaitsStore(String hostId) {
-        return context.awaitsStore().test(hostId);
-    }
-
-    @Override
-    public void compact() {
-        compaction.run();
-    }
-
-    @Override
-    public void beat(boolean storeStalled) {
-        hibernation.beat(storeStalled);
-    }
-
     // ---- the end ----------------------------------------------------------------------------------------------------
 
     /** No replica takes part any more, for this reason. */
@@ -577,9 +574,11 @@ public final class StepWorker implements EngineAgent, Timers.Tasks {
         downloads.end();
         uploads.end();
         forwarding.end(cause);
+        admission.end(cause);
         inbox.end(cause);
         groups.failPending(cause);
         early.end(cause);
+        transfers.end(cause);
         elsewhere.end(cause);
         lifecycle.end(cause);
         records.end(cause);

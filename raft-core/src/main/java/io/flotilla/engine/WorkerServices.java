@@ -256,7 +256,9 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public void onLeadership(Replica replica) {
-        groups.leaders().onLeadership(replica);
+        if (replica.failure() != null) {
+            groups.policy().onGone(replica);
+        }
         groups.policy().onLeadership(replica);
     }
 
@@ -300,6 +302,11 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public long clockNs() {
         return context.clock().nanoTime();
+    }
+
+    @Override
+    public long logBlocksPerReplica() {
+        return context.limits().logBlocks() / context.config().stepWorkers() / Math.max(1, groups.count());
     }
 
     @Override

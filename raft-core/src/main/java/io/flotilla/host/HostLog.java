@@ -24,6 +24,9 @@ public final class HostLog implements HostListener {
     /** Elections and restarts take less, and are worth no line. */
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(3);
 
+    /** The longest that a new replica may wait for its turn without a warning. */
+    private static final long START_NS = TimeUnit.SECONDS.toNanos(60);
+
     private static final int NAMED = 5;
 
     private final String hostId;
@@ -38,6 +41,10 @@ public final class HostLog implements HostListener {
     private final LongHashSet logged = new LongHashSet();
 
     private long lastNs;
+    /** When a replica last started, or got its first leader. */
+    private long startedNs;
+    /** The groups that have been served here. */
+    private final LongHashSet served = new LongHashSet();
 
     public HostLog(String hostId, long nowNs) {
         this.hostId = hostId;
@@ -75,11 +82,15 @@ public final class HostLog implements HostListener {
     void onStatus(long group, ReplicaStatus status, long nowNs) {
         if (!status.isReady() && !status.isRemoved() && !status.hasFailed()) {
             if (!logged.contains(group)) {
-                unserved.putIfAbsent(group, nowNs);
+                boolean isNew = unserved.putIfAbsent(group, nowNs) == null && !served.contains(group);
+                startedNs = isNew ? nowNs : startedNs;
             }
             return;
         }
         unserved.remove(group);
+        if (status.isReady() && served.add(group)) {
+            startedNs = nowNs;
+        }
         if (logged.remove(group) && status.isReady()) {
             restored.add(group);
         }
@@ -87,6 +98,7 @@ public final class HostLog implements HostListener {
 
     void onStopped(long group) {
         led.remove(group);
+        served.remove(group);
         unserved.remove(group);
         logged.remove(group);
     }
@@ -119,8 +131,13 @@ public final class HostLog implements HostListener {
             if (nowNs - oldest.getValue() < PATIENCE_NS) {
                 break;
             }
-            waiting.add(oldest.getKey());
-            it.remove();
+            // The first elections of many groups are paced. That is no problem as long as they progress.
+            if (served.contains(oldest.getKey())
+                    || nowNs - startedNs >= PATIENCE_NS
+                    || nowNs - oldest.getValue() >= START_NS) {
+                waiting.add(oldest.getKey());
+                it.remove();
+            }
         }
         logged.addAll(waiting);
         if (!restored.isEmpty()) {

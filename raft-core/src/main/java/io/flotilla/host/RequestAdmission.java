@@ -7,6 +7,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.worker.Inbox;
 import io.flotilla.model.EntryKind;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.ReplicaHandle;
@@ -91,7 +92,7 @@ public final class RequestAdmission {
         }
         if (!engine.worker(handle.worker()).offer(proposal)) {
             proposal.release();
-            return inboxFull();
+            return Inbox.full();
         }
         return null;
     }
@@ -101,7 +102,7 @@ public final class RequestAdmission {
         DelayRequest delay = new DelayRequest(groupId, delayNs);
         delay.observe(then);
         if (!engine.worker(engine.workerOf(groupId)).offer(delay)) {
-            delay.completeExceptionally(inboxFull());
+            delay.completeExceptionally(Inbox.full());
         }
     }
 
@@ -155,7 +156,7 @@ public final class RequestAdmission {
         if (refusal != null) {
             request.completeExceptionally(refusal);
         } else if (!engine.worker(engine.workerOf(groupId)).offer(request)) {
-            request.completeExceptionally(inboxFull());
+            request.completeExceptionally(Inbox.full());
         }
         return request;
     }
@@ -173,10 +174,6 @@ public final class RequestAdmission {
                 ? null
                 : new FlotillaException.DeadlineExceeded(
                         Outcome.NOT_APPLIED, "the timeout has already passed; it must be positive");
-    }
-
-    private static FlotillaException inboxFull() {
-        return new FlotillaException.Busy("the request queue of the group's step worker is full; back off");
     }
 
     /**

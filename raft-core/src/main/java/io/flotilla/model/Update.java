@@ -48,13 +48,13 @@ public final class Update {
     public long applyTo;
 
     /** Reads that have their index. */
-    public final List<ReadReady> reads = new ArrayList<>();
+    public List<ReadReady> reads = List.of();
 
     /** Reads that cannot be served: no leader, or leadership was lost. By readId. */
-    public final List<Long> readsDropped = new ArrayList<>();
+    public List<Long> readsDropped = List.of();
 
     /** Ranges to read from the store, answered by {@link LocalInput.RangeRead}. */
-    public final List<RangeWanted> ranges = new ArrayList<>();
+    public List<RangeWanted> ranges = List.of();
 
     /** How a transfer ended; null when none did. */
     public @Nullable TransferEnded transfer;
@@ -63,7 +63,7 @@ public final class Update {
     public @Nullable ChangeRefused changeRefused;
 
     /** Members that need a snapshot, because the log has forgotten what they lack; named again with each heartbeat. */
-    public final List<Long> snapshotsWanted = new ArrayList<>(0);
+    public List<Long> snapshotsWanted = List.of();
 
     /** The leader has a snapshot that this replica needs; null when there was no offer. */
     public Message.@Nullable SnapshotOffer snapshotOffer;
@@ -77,27 +77,46 @@ public final class Update {
     /** True if role, term or known leader changed since the last update. */
     public boolean leadershipChanged;
 
+    // Those four lists are usually empty, and then are shared: reading a list per replica would cost a cache miss.
+
+    public void addRead(ReadReady read) {
+        reads = with(reads, read);
+    }
+
+    public void dropRead(long readId) {
+        readsDropped = with(readsDropped, readId);
+    }
+
+    public void addRange(RangeWanted range) {
+        ranges = with(ranges, range);
+    }
+
+    public void wantSnapshot(long member) {
+        snapshotsWanted = with(snapshotsWanted, member);
+    }
+
+    private static <T> List<T> with(List<T> list, T element) {
+        List<T> grown = list.isEmpty() ? new ArrayList<>(2) : list;
+        grown.add(element);
+        return grown;
+    }
+
     /** Empties everything but {@link #applyTo}. */
     public void clear() {
-        empty(messages);
+        messages.clear();
         write = null;
         memberships = null;
-        empty(reads);
-        empty(readsDropped);
-        empty(ranges);
+        if (!(reads.isEmpty() && readsDropped.isEmpty() && ranges.isEmpty() && snapshotsWanted.isEmpty())) {
+            reads = List.of();
+            readsDropped = List.of();
+            ranges = List.of();
+            snapshotsWanted = List.of();
+        }
         transfer = null;
         changeRefused = null;
         removed = false;
         leftByRepair = false;
-        empty(snapshotsWanted);
         snapshotOffer = null;
         leadershipChanged = false;
-    }
-
-    /** Most are empty, and this runs in each round of each group. */
-    private static void empty(List<?> list) {
-        if (!list.isEmpty()) {
-            list.clear();
-        }
     }
 }

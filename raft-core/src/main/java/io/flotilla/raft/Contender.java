@@ -52,6 +52,6 @@ abstract class Contender extends Role {
 
     @Override
     final void onRead(long readId, int callers) {
-        raft().update().readsDropped.add(readId);
+        raft().update().dropRead(readId);
     }
 }

@@ -18,8 +18,20 @@ class Follower extends Role {
     /** Null until the first read, and while the replica is suspended. */
     private @Nullable ForwardedReads reads;
 
+    /** Ends with this object, which is replaced whenever the term or the leader changes. */
+    private boolean reliesOnPulses;
+
     Follower(Raft raft) {
         super(raft);
+    }
+
+    @Override
+    boolean reliesOnPulses() {
+        return reliesOnPulses;
+    }
+
+    void setReliesOnPulses(boolean value) {
+        reliesOnPulses = value;
     }
 
     @Override
@@ -29,6 +41,9 @@ class Follower extends Role {
 
     @Override
     long deadlineNs() {
+        if (reliesOnPulses) {
+            return reads == null ? Long.MAX_VALUE : reads.forgottenAtNs();
+        }
         return raft().hasNextTerm() ? raft().timer().deadlineNs() : Long.MAX_VALUE;
     }
 
@@ -39,7 +54,10 @@ class Follower extends Role {
 
     @Override
     void onTick() {
-        if (!raft().hasNextTerm() || !raft().timer().isExpired(raft().nowNs())) {
+        if (reads != null) {
+            reads.giveBackForgotten();
+        }
+        if (reliesOnPulses || !raft().hasNextTerm() || !raft().timer().isExpired(raft().nowNs())) {
             return;
         }
         if (raft().canCampaign()) {

@@ -36,11 +36,11 @@ final class ForwardedReads {
     /** A read waits; it is given back at once when no leader is known. */
     void add(long readId) {
         if (raft.leaderId() == 0) {
-            raft.update().readsDropped.add(readId);
+            raft.update().dropRead(readId);
             return;
         }
         if (waiting.size() == MAX_WAITING) {
-            raft.update().readsDropped.add(waiting.getLong(0));
+            raft.update().dropRead(waiting.getLong(0));
             waiting.removeAt(0);
         }
         waiting.addLong(readId);
@@ -53,6 +53,11 @@ final class ForwardedReads {
         if (!waiting.isEmpty() && raft.nowNs() - newestAtNs > PATIENCE_NS) {
             drop();
         }
+    }
+
+    /** When {@link #giveBackForgotten} has work; {@code Long.MAX_VALUE} for never. */
+    long forgottenAtNs() {
+        return waiting.isEmpty() ? Long.MAX_VALUE : newestAtNs + PATIENCE_NS + 1;
     }
 
     /** Reads without an answer. */
@@ -85,9 +90,9 @@ final class ForwardedReads {
         while (count < waiting.size() && waiting.getLong(count) <= message.requestId()) {
             long readId = waiting.getLong(count++);
             if (message.index() > 0) {
-                raft.update().reads.add(new Update.ReadReady(readId, message.index()));
+                raft.update().addRead(new Update.ReadReady(readId, message.index()));
             } else {
-                raft.update().readsDropped.add(readId);
+                raft.update().dropRead(readId);
             }
         }
         removeFirst(count);
@@ -96,7 +101,7 @@ final class ForwardedReads {
     /** Gives all back. */
     void drop() {
         for (int i = 0; i < waiting.size(); i++) {
-            raft.update().readsDropped.add(waiting.getLong(i));
+            raft.update().dropRead(waiting.getLong(i));
         }
         waiting.clear();
         unsent = false;

@@ -41,6 +41,12 @@ final class Leader extends Role {
     /** When a quorum must have been heard since the last look. */
     private long quorumDeadlineNs;
 
+    /** Its supporters are a quorum. */
+    private boolean supported;
+
+    /** A read on another replica may wait for entries up to here. */
+    private long remoteReadIndex;
+
     private boolean timeoutNowSent;
     /** Members have left with the newest membership, and are told once it is committed. */
     private boolean farewell;
@@ -57,6 +63,7 @@ final class Leader extends Role {
         lease = new LeaderLease(raft, replication);
         quorumDeadlineNs = raft.nowNs() + raft.config().electionTimeoutNs();
         changing = isChanging();
+        supported = Supporters.areQuorum(replication, raft().replicas());
     }
 
     private boolean isChanging() {
@@ -112,16 +119,32 @@ final class Leader extends Role {
         return replication;
     }
 
+    Support.Heartbeats heartbeats() {
+        return changing || raft().transferTarget() != 0 || !supported
+                ? Support.Heartbeats.REGULAR
+                : Supporters.heartbeats(replication);
+    }
+
+    /** The quorum check pauses while the supporters are a quorum, and then starts with a whole timeout. */
+    void onLiveness(long nowNs) {
+        boolean before = supported;
+        supported = Supporters.areQuorum(replication, raft().replicas());
+        if (before && !supported) {
+            quorumDeadlineNs = nowNs + raft().config().electionTimeoutNs();
+            replication.forgetAnswers();
+        }
+    }
+
     @Override
     long deadlineNs() {
-        return raft().config().checkQuorum() ? quorumDeadlineNs : Long.MAX_VALUE;
+        return raft().config().checkQuorum() && !supported ? quorumDeadlineNs : Long.MAX_VALUE;
     }
 
     /** A leader that heard no quorum for an election timeout goes: another may lead already (thesis §6.2). */
     @Override
     void onTick() {
         work = true;
-        if (!raft().config().checkQuorum() || raft().nowNs() - quorumDeadlineNs < 0) {
+        if (!raft().config().checkQuorum() || supported || raft().nowNs() - quorumDeadlineNs < 0) {
             return;
         }
         quorumDeadlineNs = raft().nowNs() + raft().config().electionTimeoutNs();
@@ -136,7 +159,7 @@ final class Leader extends Role {
         if (input instanceof LocalInput.Propose propose) {
             propose(propose.block());
         } else if (input instanceof LocalInput.HeartbeatDue) {
-            replication.heartbeats(reads.pendingSequence());
+            replication.heartbeats(reads.pendingSequence(), !hasNothingPending());
         } else if (input instanceof LocalInput.CommitDue) {
             if (canAskOthers() && raft().nowNs() - reads.waitingSinceNs() >= READ_PATIENCE_NS) {
                 readVoters.askOthers(reads.sequence());
@@ -179,6 +202,7 @@ final class Leader extends Role {
     @Override
     void onReadIndexRequest(ReadIndexRequest message) {
         work = true;
+        remoteReadIndex = hasCommittedInTerm() ? log.commit() : log.lastIndex();
         if (hasCommittedInTerm() && replication.isQuorumWith(message.from())) {
             // Whoever asks was in this term after the read came: it has said what a round would ask.
             raft().answerRead(message.from(), message.requestId(), log.commit());
@@ -197,6 +221,7 @@ final class Leader extends Role {
         progress.noteRestoring(message.matchIndex(), message.restoring());
         if (progress.acknowledged(message.matchIndex(), log.firstIndex())) {
             counting = true;
+            progress.onProgress(raft().nowNs());
             if (progress.match() >= log.commit()) {
                 progress.inSync(raft().nowNs());
             }
@@ -225,6 +250,7 @@ final class Leader extends Role {
             return;
         }
         progress.resume();
+        progress.onHeartbeatAnswered(log.lastIndex(), reads.pendingSequence() != 0, raft().nowNs());
         noteCurrent(progress);
         if (message.readSequence() <= reads.sequence()) {
             progress.readAnswered(message.readSequence());
@@ -248,6 +274,7 @@ final class Leader extends Role {
         replication.onMembership();
         readVoters.onMembership();
         lease.revoke();
+        onLiveness(raft().nowNs());
         changing = isChanging();
         farewell = !raft().membership().isJoint();
         counting = true;
@@ -300,6 +327,11 @@ final class Leader extends Role {
         }
         replication.send();
         pushTransfer();
+    }
+
+    /** Whether a read on another replica may be waiting for the commit index. */
+    boolean isCommitAwaited() {
+        return remoteReadIndex > 0 && replication.isCommitLagging(remoteReadIndex);
     }
 
     /** True if a read waits, and not everybody was asked who could answer it. */
@@ -371,6 +403,7 @@ final class Leader extends Role {
     }
 
     private void append(EntryBlock block) {
+        Supporters.creditPulses(replication, log.lastIndex(), raft().nowNs());
         log.append(block);
         raft().followMembership();
         work = true;

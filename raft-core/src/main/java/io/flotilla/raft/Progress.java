@@ -1,5 +1,7 @@
 package io.flotilla.raft;
 
+import io.flotilla.raft.Support.Liveness;
+
 /**
  * What a leader knows of one other member, and how it sends to it. Dies with the leader.
  *
@@ -56,12 +58,26 @@ final class Progress {
     /** When it was last seen to keep up with the log. A new leader assumes that every member does. */
     private long inSyncAtNs;
 
+    private Liveness liveness = Liveness.HEARTBEATS;
+
+    private boolean hasAnswered;
+
+    /** Heartbeats without a response. Counted, because the answer to one says nothing about the commit index in the next. */
+    private short heartbeatsPending;
+
+    /** Highest ReadIndex round that it was asked for. */
+    private long readAsked;
+
+    /** When it last owed no answer, came closer to that, or asked for heartbeats. */
+    private long progressAtNs;
+
     Progress(long id, long next, Inflights inflights, long nowNs) {
         this.id = id;
         this.next = next;
         this.inflights = inflights;
         inSyncAtNs = nowNs;
         heardAtNs = nowNs;
+        progressAtNs = nowNs;
     }
 
     long id() {
@@ -95,7 +111,104 @@ final class Progress {
     void heard(long nowNs) {
         heardAtNs = nowNs;
         answered = true;
+        hasAnswered = true;
+        if (liveness == Liveness.SILENT) {
+            heartbeatsPending = 0;
+            liveness = Liveness.HEARTBEATS;
+        }
     }
+
+    /** Whether it has answered in this term. */
+    boolean hasAnswered() {
+        return hasAnswered;
+    }
+
+    boolean wasHeardSince(long sinceNs, long lastIndex) {
+        return heardAtNs - sinceNs >= 0 || isVouchedFor(lastIndex);
+    }
+
+    /** Whether it has neither answered nor asked for heartbeats since then. */
+    boolean isSilentSince(long sinceNs, long lastIndex) {
+        return !wasHeardSince(sinceNs, lastIndex) && progressAtNs - sinceNs < 0;
+    }
+
+    // ---- host liveness ----------------------------------------------------------------------------------------------
+
+    Liveness liveness() {
+        return liveness;
+    }
+
+    /** @param aliveNs when the pulses last vouched for it */
+    void setLiveness(Liveness next, long lastIndex, long aliveNs) {
+        creditPulses(lastIndex, aliveNs);
+        if (next == Liveness.PULSES || next == Liveness.HEARTBEATS) {
+            progressAtNs = aliveNs;
+        }
+        if (next != Liveness.PULSES) {
+            heartbeatsPending = 0; // the next round replaces those that were lost
+        }
+        if (next == Liveness.LOST && liveness != next) {
+            unreachable(); // so that appends are not sent in vain
+        }
+        liveness = next;
+    }
+
+    private boolean owesAnswer(long lastIndex) {
+        return match < lastIndex || heartbeatsPending > 0 || readAnswered < readAsked;
+    }
+
+    /** Whether its silence means nothing, because it supports this leader and has answered everything. */
+    private boolean isVouchedFor(long lastIndex) {
+        return liveness == Liveness.PULSES && !owesAnswer(lastIndex);
+    }
+
+    /** Counts it as heard until now, if the pulses vouch for it. Call before it is given something to answer. */
+    void creditPulses(long lastIndex, long nowNs) {
+        if (isVouchedFor(lastIndex)) {
+            heardAtNs = nowNs;
+            inSyncAtNs = nowNs;
+            progressAtNs = nowNs;
+        }
+    }
+
+    /** {@code Long.MAX_VALUE} unless it supports this leader, is being streamed to, and owes an answer. */
+    long unansweredSinceNs(long lastIndex) {
+        return liveness == Liveness.PULSES && state == State.REPLICATE && owesAnswer(lastIndex)
+                ? progressAtNs
+                : Long.MAX_VALUE;
+    }
+
+    /** Whether a broken connection cannot have lost anything. */
+    boolean isUpToDate(long lastIndex) {
+        return isVouchedFor(lastIndex) && state == State.REPLICATE;
+    }
+
+    /** Whether only heartbeat rounds can bring it back to normal replication. */
+    boolean needsRounds() {
+        return liveness != Liveness.PULSES || state == State.PROBE || state == State.SNAPSHOT || restoring;
+    }
+
+    void onHeartbeatSent(long readSequence) {
+        heartbeatsPending = (short) Math.min(Short.MAX_VALUE, heartbeatsPending + 1);
+        readAsked = Math.max(readAsked, readSequence);
+    }
+
+    /** A heartbeat response says nothing about entries that are in flight. */
+    void onHeartbeatAnswered(long lastIndex, boolean readsPending, long nowNs) {
+        heartbeatsPending = (short) Math.max(0, heartbeatsPending - 1);
+        if (!readsPending) {
+            readAsked = 0; // others have confirmed the round, so it is not asked again
+        }
+        if (match == lastIndex) {
+            progressAtNs = nowNs;
+        }
+    }
+
+    void onProgress(long nowNs) {
+        progressAtNs = nowNs;
+    }
+
+    // ---- replication ------------------------------------------------------------------------------------------------
 
     /** It has the log's end, or had it a heartbeat ago. */
     void current(long nowNs) {
@@ -109,13 +222,15 @@ final class Progress {
     }
 
     /** Discounts a time in which the member was not expected to answer. */
-    void skip(long ns) {
-        heardAtNs += ns;
-        inSyncAtNs += ns;
+    void skip(long ns, long nowNs) {
+        if (liveness == Liveness.HEARTBEATS) {
+            heardAtNs = Math.min(heardAtNs + ns, nowNs);
+            inSyncAtNs = Math.min(inSyncAtNs + ns, nowNs);
+        }
     }
 
-    boolean isInSyncSince(long sinceNs) {
-        return inSyncAtNs - sinceNs >= 0;
+    boolean isInSyncSince(long sinceNs, long lastIndex) {
+        return inSyncAtNs - sinceNs >= 0 || isVouchedFor(lastIndex);
     }
 
     boolean isCurrentSince(long sinceNs) {

@@ -93,6 +93,7 @@ final class Raft {
 
     void step(Message message, long now) {
         nowNs = now;
+        observer.onStep();
         String refusal = refusalOf(message);
         if (refusal != null) {
             ignore(message, refusal);
@@ -123,10 +124,12 @@ final class Raft {
 
     void step(LocalInput input, long now) {
         nowNs = now;
+        observer.onStep();
         if (input instanceof LocalInput.Durable durable) {
             onDurable(durable.writeId());
         } else if (input instanceof LocalInput.Applied applied) {
             log.appliedTo(applied.index());
+            trimMemory();
         } else if (input instanceof LocalInput.Read read) {
             role.onRead(read.readId(), read.callers());
         } else if (input instanceof LocalInput.Tick) {
@@ -185,8 +188,12 @@ final class Raft {
         Invariants.check(log.applyTo() >= applyTo, "applyTo decreased", log.applyTo(), applyTo);
         applyTo = log.applyTo();
         update().applyTo = applyTo;
-        log.memory().trim(log.applied(), role.neededFrom(), config.cachedBytes(), log.applyTo(), config.waitingBytes());
+        trimMemory();
         Invariants.pointers(this);
+    }
+
+    private void trimMemory() {
+        log.memory().trim(log.applied(), role.neededFrom(), config.cachedBytes(), log.applyTo(), config.waitingBytes());
     }
 
     /** What a peer that goes on from here begins with. */
@@ -271,6 +278,16 @@ final class Raft {
         leaseClock.onLeaderHeard();
     }
 
+    long leaderHeardNs() {
+        return leaderHeardNs;
+    }
+
+    /** The leader is known to have been alive at that time, without a message of this group. */
+    void leaderWasAlive(long atNs) {
+        leaderHeardNs = Math.max(leaderHeardNs, atNs);
+        timer.restart(leaderHeardNs);
+    }
+
     /**
      * True while a leader is in office as far as this replica can tell: votes for later terms are not considered (thesis
      * §4.2.3). Only with check-quorum, which makes a leader that lost its quorum go.
@@ -279,7 +296,9 @@ final class Raft {
         if (!config.checkQuorum() || leaderId == 0) {
             return false;
         }
-        return role.kind() == RoleKind.LEADER || nowNs - leaderHeardNs < config.electionTimeoutNs();
+        return role.kind() == RoleKind.LEADER
+                || role.reliesOnPulses()
+                || nowNs - leaderHeardNs < config.electionTimeoutNs();
     }
 
     void beginTransfer(long target) {

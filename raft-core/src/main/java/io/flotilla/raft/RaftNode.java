@@ -64,6 +64,11 @@ public final class RaftNode {
         raft.step(input, nowNs);
     }
 
+    /** Whether the removal of a replica is known to be committed. */
+    public boolean isRemoved(long replicaId) {
+        return raft.log().memberships().isRemoved(replicaId, commitIndex());
+    }
+
     /** True if {@link #update} has something to say. */
     public boolean hasUpdate() {
         return raft.hasWork() || (!taken && isFilled());
@@ -185,6 +190,22 @@ public final class RaftNode {
         return new Suspension(raft);
     }
 
+    public Support support() {
+        return new Support(raft);
+    }
+
+    /** The heartbeats that this replica has to send. */
+    public Support.Heartbeats heartbeats() {
+        return raft.role() instanceof Leader leader ? leader.heartbeats() : Support.Heartbeats.NONE;
+    }
+
+    /** The earliest {@link Support#unansweredSinceNs} of all members. */
+    public long unansweredSinceNs() {
+        return raft.role() instanceof Leader leader
+                ? Supporters.unansweredSinceNs(leader.replication(), lastIndex())
+                : Long.MAX_VALUE;
+    }
+
     /** Frees buffers. Call only after the last update was carried out. */
     public void shrink() {
         clearTaken();
@@ -205,6 +226,13 @@ public final class RaftNode {
                 raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
         return progress != null
                 && (progress.state() == Progress.State.REPLICATE || progress.state() == Progress.State.READING);
+    }
+
+    /** Whether a member supports this leader and has answered everything, so that a broken connection has lost nothing. */
+    public boolean isUpToDate(long member) {
+        Progress progress =
+                raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
+        return progress != null && progress.isUpToDate(lastIndex());
     }
 
     /** Whether the group uses leases, so that {@link #observeClock} must precede each input. */
@@ -237,7 +265,7 @@ public final class RaftNode {
                 if (progress != null
                         && progress.state() == Progress.State.REPLICATE
                         && !progress.isRestoring()
-                        && progress.heardAtNs() - heardSinceNs >= 0) {
+                        && progress.wasHeardSince(heardSinceNs, lastIndex())) {
                     voters.add(id);
                 }
             }
@@ -259,12 +287,17 @@ public final class RaftNode {
 
     /** True if some member does not know the leader's commit index and nothing is under way that will tell it. */
     public boolean commitLagging() {
-        return raft.role() instanceof Leader leader && leader.replication().isCommitLagging();
+        return raft.role() instanceof Leader leader && leader.replication().isCommitLagging(Long.MAX_VALUE);
     }
 
     /** True if {@link LocalInput.CommitDue} has work: the commit index lags, or a read waits for some members where others could be asked. */
     public boolean wantsCommitDue() {
         return commitLagging() || (raft.role() instanceof Leader leader && leader.canAskOthers());
+    }
+
+    /** Whether a read on another replica may be waiting for {@link LocalInput.CommitDue}. */
+    public boolean isCommitAwaited() {
+        return raft.role() instanceof Leader leader && leader.isCommitAwaited();
     }
 
     /** True for a leader with nothing to say but that it is there: it may speak less often. */

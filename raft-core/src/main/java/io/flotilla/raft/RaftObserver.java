@@ -5,6 +5,9 @@ public interface RaftObserver {
     /** Observes nothing. */
     RaftObserver NONE = new RaftObserver() {};
 
+    /** A message or a local input is about to be processed. */
+    default void onStep() {}
+
     /** Role, term or known leader changed; {@code leader} 0 for none. */
     default void onLeadership(RoleKind role, long term, long leader) {}
 

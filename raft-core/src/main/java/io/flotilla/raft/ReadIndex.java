@@ -104,7 +104,7 @@ final class ReadIndex {
     private void dropLocal(List<Request> requests) {
         for (int i = 0; i < requests.size(); i++) {
             if (requests.get(i).asker() == raft.selfId()) {
-                raft.update().readsDropped.add(requests.get(i).readId());
+                raft.update().dropRead(requests.get(i).readId());
             }
         }
     }
@@ -112,7 +112,7 @@ final class ReadIndex {
     private void serve(Request request, long index) {
         waiting--;
         if (request.asker() == raft.selfId()) {
-            raft.update().reads.add(new Update.ReadReady(request.readId(), index));
+            raft.update().addRead(new Update.ReadReady(request.readId(), index));
         } else {
             raft.answerRead(request.asker(), request.readId(), index);
         }
@@ -120,7 +120,7 @@ final class ReadIndex {
 
     private void refuse(Request request) {
         if (request.asker() == raft.selfId()) {
-            raft.update().readsDropped.add(request.readId());
+            raft.update().dropRead(request.readId());
         } else {
             raft.refuseRead(request.asker(), request.readId());
         }

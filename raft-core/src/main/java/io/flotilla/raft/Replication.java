@@ -22,6 +22,8 @@ final class Replication {
     private long welcomeTo;
     /** The end of the log when the last heartbeats left: who has this much is current. */
     private long mark = Long.MAX_VALUE;
+
+    private long markNs;
     /** The membership in force; what follows is by position in it. */
     private Replicas replicas;
     /** Null at this replica's own. */
@@ -40,6 +42,7 @@ final class Replication {
     Replication(Raft raft) {
         this.raft = raft;
         log = raft.log();
+        markNs = raft.nowNs();
         replicas = raft.replicas();
         track();
         welcome();
@@ -96,6 +99,12 @@ final class Replication {
         }
     }
 
+    /** By position in the membership; null at this replica's own. Read only. */
+    @Nullable
+    Progress[] progresses() {
+        return progresses;
+    }
+
     /** The progress of a member; null for this replica and for no member. */
     @Nullable
     Progress progress(long id) {
@@ -116,8 +125,16 @@ final class Replication {
         return progress;
     }
 
+    private void moveMark() {
+        mark = log.lastIndex();
+        markNs = raft.nowNs();
+    }
+
     /** A member answered: notes whether it has what the log had when it was last spoken to. */
     void noteCurrent(Progress progress) {
+        if (raft.nowNs() - markNs > raft.config().electionTimeoutNs() / 2) {
+            moveMark(); // supporting members get no heartbeats
+        }
         if (progress.match() >= mark) {
             progress.current(raft.nowNs());
         }
@@ -136,17 +153,26 @@ final class Replication {
         if (replicas.self() >= 0) {
             active[replicas.self()] = true;
         }
+        for (int i = 0; i < progresses.length; i++) {
+            Progress progress = progresses[i];
+            active[i] |= progress != null && progress.liveness() == Support.Liveness.PULSES;
+        }
         boolean heard = Quorum.active(active, replicas.incoming(), replicas.outgoing());
         java.util.Arrays.fill(active, false);
         return heard;
     }
 
-    /** After hibernation, only new answers count for check-quorum. */
-    void resume(long suspendedNs) {
+    /** Only new answers count for check-quorum. */
+    void forgetAnswers() {
         java.util.Arrays.fill(active, false);
+    }
+
+    /** The time of a suspension does not count as silence. */
+    void resume(long suspendedNs) {
+        forgetAnswers();
         for (Progress progress : progresses) {
             if (progress != null) {
-                progress.skip(suspendedNs);
+                progress.skip(suspendedNs, raft.nowNs());
             }
         }
     }
@@ -189,7 +215,7 @@ final class Replication {
                     && !progress.isRestoring()
                     && replicas.decides(i)
                     && raft.membership().voters().containsKey(progress.id())
-                    && progress.heardAtNs() - heardSinceNs >= 0;
+                    && progress.wasHeardSince(heardSinceNs, log.lastIndex());
             if (able && (best == null || progress.match() > best.match())) {
                 best = progress;
             }
@@ -219,10 +245,10 @@ final class Replication {
         return lowest;
     }
 
-    /** True if a member does not know the commit index that it could know. */
-    boolean isCommitLagging() {
+    /** True if a member does not know a commit index up to {@code limit} that it could know. */
+    boolean isCommitLagging(long limit) {
         for (Progress progress : progresses) {
-            if (progress != null && progress.sentCommit() < commitFor(progress)) {
+            if (progress != null && progress.sentCommit() < Math.min(limit, commitFor(progress))) {
                 return true;
             }
         }
@@ -253,12 +279,12 @@ final class Replication {
         }
     }
 
-    /** Speaks to every member. */
-    void heartbeats(long readSequence) {
-        mark = log.lastIndex();
+    /** Sends a round of heartbeats: to all members, or only to those that need one. */
+    void heartbeats(long readSequence, boolean toAll) {
+        moveMark();
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
-            if (progress != null && isWelcome(i)) {
+            if (progress != null && isWelcome(i) && (toAll || progress.needsRounds())) {
                 progress.beginRound();
                 if (progress.match() == 0) {
                     invite(progress.id());
@@ -448,7 +474,7 @@ final class Replication {
         }
         if (progress.state() == Progress.State.SNAPSHOT && !progress.isPaused()) {
             raft.outbox().send(message(progress, log.firstIndex(), List.of()));
-            raft.update().snapshotsWanted.add(progress.id());
+            raft.update().wantSnapshot(progress.id());
             progress.probed();
         }
         while (progress.state() == Progress.State.REPLICATE
@@ -491,8 +517,7 @@ final class Replication {
                 raft.config().maxInflightBytes() - progress.inflights().bytes());
         long high = Math.min(log.memory().firstIndex(), log.lastIndex() + 1);
         raft.update()
-                .ranges
-                .add(new RangeWanted(
+                .addRange(new RangeWanted(
                         progress.id(),
                         progress.next(),
                         high,
@@ -535,6 +560,8 @@ final class Replication {
     private void heartbeat(Progress progress, long readSequence) {
         long commit = commitFor(progress);
         progress.sentCommit(commit);
+        progress.creditPulses(log.lastIndex(), raft.nowNs());
+        progress.onHeartbeatSent(readSequence);
         raft.outbox()
                 .send(new Heartbeat(
                         raft.groupId(),

@@ -96,6 +96,11 @@ abstract class Role {
     /** More is durable here: entries, or term and vote. */
     void onDurable() {}
 
+    /** See {@link Support#reliesOnPulses}. */
+    boolean reliesOnPulses() {
+        return false;
+    }
+
     /** True if {@link #flush} would do something. */
     boolean hasWork() {
         return false;

@@ -50,8 +50,9 @@ final class Status {
     }
 
     private static void addProgress(StringBuilder words, Raft raft, Progress progress, long nowNs) {
-        long silentNs = nowNs - progress.heardAtNs();
-        if (silentNs >= raft.config().electionTimeoutNs()) {
+        if (!progress.wasHeardSince(
+                nowNs - raft.config().electionTimeoutNs() + 1, raft.log().lastIndex())) {
+            long silentNs = nowNs - progress.heardAtNs();
             add(words, "replica " + progress.id() + " has not responded for " + silentNs / NANOS_PER_MS + " ms");
         }
         if (progress.isRestoring()) {

@@ -35,14 +35,14 @@ public final class Suspension {
             Progress progress = leader.replication().progress(replicas.idAt(i));
             if (progress == null) {
                 present[i] = true;
-            } else if (isDown.test(progress.id())
-                    || nowNs - progress.heardAtNs() >= raft.config().electionTimeoutNs()) {
+            } else if (isDown.test(progress.id()) || new Support(raft).hasTimedOut(progress.id(), nowNs)) {
                 if (progress.match() == 0 && !replicas.decides(i)) {
                     return null; // a new learner exists only once it has received an invitation
                 }
             } else if (progress.state() == Progress.State.REPLICATE
                     && !progress.isRestoring()
-                    && progress.match() == raft.log().lastIndex()) {
+                    && progress.match() == raft.log().lastIndex()
+                    && (progress.liveness() != Support.Liveness.PULSES || knowsEverything(progress))) {
                 present[i] = true;
                 partners.add(progress.id());
             } else {
@@ -50,6 +50,12 @@ public final class Suspension {
             }
         }
         return Quorum.active(present, replicas.incoming(), replicas.outgoing()) ? partners : null;
+    }
+
+    /** A supporting member gets no offer to sleep, and so no last heartbeat with the commit index. */
+    private boolean knowsEverything(Progress progress) {
+        return progress.isUpToDate(raft.log().lastIndex())
+                && progress.sentCommit() == raft.log().lastIndex();
     }
 
     /** Whether the members that are not down form a quorum. */
@@ -75,6 +81,7 @@ public final class Suspension {
     /** Whether the next tick would start an election, or on a learner or witness, probe for a leader. */
     public boolean isElectionDue(long nowNs) {
         return raft.role().kind() != RoleKind.LEADER
+                && !raft.role().reliesOnPulses()
                 && raft.transferTarget() == 0
                 && raft.timer().isExpired(nowNs);
     }

@@ -44,7 +44,9 @@ final class WitnessFeed {
             Progress progress = replication.progress(replicas.idAt(i));
             if (progress != null
                     && isStayingVoter(raft, progress.id())
-                    && progress.isInSyncSince(nowNs - raft.config().electionTimeoutNs())) {
+                    && progress.isInSyncSince(
+                            nowNs - raft.config().electionTimeoutNs(),
+                            raft.log().lastIndex())) {
                 second = Math.max(second, Math.min(first, progress.match()));
                 first = Math.max(first, progress.match());
             }

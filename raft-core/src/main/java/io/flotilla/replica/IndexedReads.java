@@ -32,6 +32,15 @@ final class IndexedReads {
         return taken;
     }
 
+    /** {@code Long.MAX_VALUE} if no read waits. */
+    long nextDeadlineNs() {
+        long next = Long.MAX_VALUE;
+        for (List<ReadRequest> reads : byIndex.values()) {
+            next = Math.min(next, PendingReads.earliestDeadlineNs(reads));
+        }
+        return next;
+    }
+
     /** Moves the reads whose deadline has passed to {@code late}. */
     void expire(long nowNs, List<ReadRequest> late) {
         int before = late.size();

@@ -72,6 +72,18 @@ final class MemberHosts {
         return new MemberHosts(moreIds, moreHosts, stores, members);
     }
 
+    /** The same with a non-member on another host. Returns this object if nothing changes. */
+    MemberHosts moved(long replicaId, String hostId) {
+        for (int i = members; i < ids.length; i++) {
+            if (ids[i] == replicaId && !hosts[i].equals(hostId)) {
+                String[] others = hosts.clone();
+                others[i] = hostId;
+                return new MemberHosts(ids, others, stores, members);
+            }
+        }
+        return this;
+    }
+
     /** The same members with the strangers of {@code before} that are none of them. */
     MemberHosts knowing(MemberHosts before) {
         MemberHosts all = this;

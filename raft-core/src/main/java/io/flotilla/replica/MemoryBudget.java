@@ -4,12 +4,12 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Bytes that the proposals of a whole host may hold until they are applied. Replicas borrow in portions, so that a proposal
- * rarely touches what all share; what is lent exceeds what is used by less than two portions per busy group. A step worker bounds what waits in
+ * rarely touches what all share; a busy group holds at most about twice what it uses. A step worker bounds what waits in
  * its inbox of the network with one of its own. Thread safe.
  */
 public final class MemoryBudget {
-    /** What replicas borrow at a time, in bytes. */
-    static final long PORTION_BYTES = 64 << 10;
+    /** The unit in which replicas borrow, in bytes. Small, so that the budget is enough for very many busy groups. */
+    static final long PORTION_BYTES = 1 << 10;
 
     private final long limitBytes;
     private final AtomicLong lentBytes = new AtomicLong();

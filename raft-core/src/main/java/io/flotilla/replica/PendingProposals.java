@@ -39,6 +39,24 @@ final class PendingProposals {
         return waiting.isEmpty() && appended.size() == 1 && !appended.getFirst().hasLate(nowNs);
     }
 
+    /** The earliest deadline that has not passed; {@code Long.MAX_VALUE} for none. */
+    long nextDeadlineNs(long nowNs) {
+        long next = Long.MAX_VALUE;
+        for (Proposal proposal : waiting) {
+            next = Math.min(next, proposal.deadlineNs());
+        }
+        for (ProposalBatch batch : appended) {
+            next = Math.min(next, batch.nextDeadlineNs(nowNs));
+        }
+        return next;
+    }
+
+    /** How long the oldest appended batch has waited; 0 if there is none. */
+    long oldestAgeNs(long protocolNowNs) {
+        ProposalBatch oldest = appended.peekFirst();
+        return oldest == null ? 0 : protocolNowNs - oldest.appendedNs();
+    }
+
     /** True if a proposal waits that can be done in time. With nothing under way nobody knows how long that takes. */
     boolean isWorthAppending() {
         Proposal first = waiting.peekFirst();
@@ -115,7 +133,6 @@ final class PendingProposals {
 
     /** How long a proposal takes at present: as long as the last one, unless that was a stall that is over, and what is under way now is younger. */
     private long expectedNs(long protocolNowNs) {
-        ProposalBatch oldest = appended.peekFirst();
-        return oldest == null ? 0 : Math.min(lastTookNs, protocolNowNs - oldest.appendedNs());
+        return Math.min(lastTookNs, oldestAgeNs(protocolNowNs));
     }
 }

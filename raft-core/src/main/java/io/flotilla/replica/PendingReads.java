@@ -1,6 +1,7 @@
 package io.flotilla.replica;
 
 import io.flotilla.request.ReadRequest;
+import io.flotilla.request.Request;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -134,6 +135,24 @@ final class PendingReads {
             }
         }
         return readId;
+    }
+
+    /** {@code Long.MAX_VALUE} if no read waits. */
+    long nextDeadlineNs() {
+        long next = earliestDeadlineNs(fresh);
+        for (Batch batch : issued) {
+            next = Math.min(next, earliestDeadlineNs(batch.reads));
+        }
+        return next;
+    }
+
+    /** {@code Long.MAX_VALUE} for no requests. */
+    static long earliestDeadlineNs(List<? extends Request> requests) {
+        long earliest = Long.MAX_VALUE;
+        for (Request request : requests) {
+            earliest = Math.min(earliest, request.deadlineNs());
+        }
+        return earliest;
     }
 
     /** Takes reads whose deadline has passed. */

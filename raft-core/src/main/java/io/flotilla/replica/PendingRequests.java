@@ -30,6 +30,9 @@ final class PendingRequests {
     /** A follower's question to the leader is asked again after this long without an answer. */
     private static final long READ_RETRY_NS = 300_000_000L;
 
+    /** The interval of the checks for requests that need more than their deadline watched. */
+    static final long POLL_NS = 20_000_000L;
+
     /** Reads that may wait for their index or their turn. */
     private static final int MAX_WAITING_READS = 65_536;
 
@@ -83,6 +86,33 @@ final class PendingRequests {
     /** Whether all callers wait for appended proposals that are not late. Those need no deadline check. */
     boolean isOnSchedule(long nowNs, long protocolNowNs) {
         return proposals.isOnSchedule(nowNs, protocolNowNs) && hasOnlyProposals();
+    }
+
+    /** Whether a proposal or a ReadIndex request is on its way through the group. */
+    boolean isInProgress() {
+        return !proposals.isEmpty() || !reads.isEmpty() || feed.hasCallers();
+    }
+
+    /** When a check is due for other reasons than a deadline; {@code Long.MAX_VALUE} for never. */
+    long nextPollNs(long nowNs, long protocolNowNs) {
+        if (!changes.isEmpty() || transfer != null) {
+            return nowNs + POLL_NS;
+        }
+        if (!proposals.waiting().isEmpty()) {
+            // Load shedding needs a recent latency estimate, but a group that is stuck gains nothing from it.
+            return nowNs + Math.max(POLL_NS, proposals.oldestAgeNs(protocolNowNs) / 4);
+        }
+        return reads.isEmpty() && lookups.isEmpty() ? Long.MAX_VALUE : nowNs + READ_RETRY_NS;
+    }
+
+    /** When {@link #checkDeadlines}, which has just run, must run again; {@code Long.MAX_VALUE} for never. */
+    long nextCheckNs(long nowNs, long protocolNowNs) {
+        if (feed.hasCallers() || !lookups.isEmpty()) {
+            return nowNs + POLL_NS; // user code has them
+        }
+        long next = Math.min(nextPollNs(nowNs, protocolNowNs), proposals.nextDeadlineNs(nowNs));
+        next = Math.min(next, Math.min(reads.nextDeadlineNs(), indexedReads.nextDeadlineNs()));
+        return Math.min(next, PendingReads.earliestDeadlineNs(awaitingReady));
     }
 
     private boolean hasOnlyProposals() {
@@ -304,6 +334,10 @@ final class PendingRequests {
         if (serialLookups) {
             feed.add(task);
             return;
+        }
+        // Finished lookups hold their results.
+        while (!lookups.isEmpty() && lookups.get(0).isDone()) {
+            lookups.remove(0);
         }
         services.lookup(task);
         if (!task.isDone()) {

@@ -10,16 +10,19 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Both figures are one number, for each decision needs both at one moment:
  *
  * <pre>
- *   63          39                     0
+ *   63          36                     0
  *   │ portions  │ bytes under way      │      until it is retired: bytes ≤ portions × PORTION_BYTES
  * </pre>
  */
 public final class ProposalLimit implements MemoryLimit {
-    private static final int BYTES_BITS = 40;
+    private static final int BYTES_BITS = 37;
     private static final long BYTES_MASK = (1L << BYTES_BITS) - 1;
     private static final long ONE_PORTION = 1L << BYTES_BITS;
     /** More than any host has; so neither figure reaches the other. */
     private static final long MOST_BYTES = 1L << (BYTES_BITS - 2);
+
+    /** The most that is borrowed ahead of need, so that a busy group rarely touches the host's budget. */
+    private static final long MAX_SPARE_PORTIONS = 64;
 
     private final long limitBytes;
     private final MemoryBudget memory;
@@ -27,7 +30,7 @@ public final class ProposalLimit implements MemoryLimit {
     /** Guarded by this: borrowing and giving back happen one at a time. */
     private boolean retired;
 
-    /** @param limitBytes of the group; above 256 GiB it counts as that */
+    /** @param limitBytes of the group; above 32 GiB it counts as that */
     public ProposalLimit(long limitBytes, MemoryBudget memory) {
         this.limitBytes = Math.min(limitBytes, MOST_BYTES);
         this.memory = memory;
@@ -57,7 +60,8 @@ public final class ProposalLimit implements MemoryLimit {
     @Override
     public void release(long bytes) {
         long left = state.addAndGet(-bytes);
-        if ((left & BYTES_MASK) == 0 || borrowed(left) - (left & BYTES_MASK) > 2 * MemoryBudget.PORTION_BYTES) {
+        long used = portions(left & BYTES_MASK);
+        if (used == 0 || left / ONE_PORTION - used > Math.min(used, 2 * MAX_SPARE_PORTIONS)) {
             giveBack();
         }
     }
@@ -80,12 +84,18 @@ public final class ProposalLimit implements MemoryLimit {
 
     /** False if the host has no more. True means only that it is worth another look. */
     private synchronized boolean borrow(long need) {
-        long missing = portions(need) - state.get() / ONE_PORTION;
-        if (retired || (missing > 0 && !memory.take(missing * MemoryBudget.PORTION_BYTES))) {
-            return false;
+        long held = state.get() / ONE_PORTION;
+        long missing = portions(need) - held;
+        long spare = Math.min(held / 2, MAX_SPARE_PORTIONS);
+        return !retired && (missing <= 0 || (spare > 0 && take(missing + spare)) || take(missing));
+    }
+
+    private boolean take(long count) {
+        boolean lent = memory.take(count * MemoryBudget.PORTION_BYTES);
+        if (lent) {
+            state.addAndGet(count * ONE_PORTION);
         }
-        state.addAndGet(Math.max(0, missing) * ONE_PORTION);
-        return true;
+        return lent;
     }
 
     private synchronized void giveBack() {

@@ -58,8 +58,8 @@ public final class Replica extends Scheduled {
 
     private boolean touched;
     private boolean retired;
-    /** The next heartbeat of a quiet leader is due then; means nothing while {@link #quiet} is false. */
-    private long quietUntilNs;
+    /** The next heartbeat of a quiet leader is due then. */
+    private long quietUntilNs = Long.MIN_VALUE;
     /** A leader that has nothing to say but that it is there. */
     private boolean quiet;
 
@@ -149,6 +149,10 @@ public final class Replica extends Scheduled {
         if (message.to() != key.replicaId()) {
             return false;
         }
+        if (raft.leaderId() == 0 && message.kind().isFromLeader()) {
+            hosts = hosts.moved(
+                    message.from(), fromHost); // a faulty host must not keep the leader out by using its id first
+        }
         String host = hostOf(message.from(), fromHost);
         return fromHost.equals(host) && hosts.isStore(message.from(), fromStore, isFirstStore);
     }
@@ -237,9 +241,10 @@ public final class Replica extends Scheduled {
             fail("state machine failed at or after index " + task.low + ": " + cause, cause);
             return;
         }
+        int blocks = task.blocks.size();
         if (feed.onDone(task)) {
             raft.step(new LocalInput.Applied(feed.appliedIndex()), nowNs);
-            snapshots.onApplied();
+            snapshots.onApplied(blocks);
         }
         requests().serveReads();
     }
@@ -279,9 +284,7 @@ public final class Replica extends Scheduled {
             return;
         }
         if (!recovering) {
-            snapshots.lookAround(nowNs);
-            forgetSaved(nowNs);
-            snapshots.begin(nowNs);
+            snapshots.act(nowNs);
         }
         // What became committed is applied first: completed callers propose again, and that goes out in this turn.
         drain();
@@ -289,13 +292,6 @@ public final class Replica extends Scheduled {
             drain();
         }
         publish();
-    }
-
-    /** The log of a machine in memory gets shorter as soon as it may. */
-    private void forgetSaved(long nowNs) {
-        if (!keepsOwnState() && compactable() >= raft.firstIndex()) {
-            raft.step(new LocalInput.Compact(compactable()), nowNs);
-        }
     }
 
     private void drain() {
@@ -418,25 +414,23 @@ public final class Replica extends Scheduled {
 
     // ---- callers ----------------------------------------------------------------------------------------------------
 
-    /** True if some caller waits here. */
-    public boolean hasPending() {
-        return (requests != null && !requests.isEmpty()) || snapshots.hasCallers();
+    /** The callers that wait here. */
+    public Callers callers() {
+        return new Callers(requests, snapshots);
     }
 
-    /** Whether callers wait, but {@link #checkDeadlines} would have nothing to do. */
-    public boolean isOnSchedule(long nowNs, long protocolNowNs) {
-        return requests != null && requests.isOnSchedule(nowNs, protocolNowNs) && !snapshots.hasCallers();
+    /** Whether a proposal or a ReadIndex request is on its way through the group. */
+    public boolean hasRequestsInProgress() {
+        return requests != null && requests.isInProgress();
     }
 
-    /** Reads that count against what may wait here. */
-    public int waitingReads() {
-        return requests().waitingReads();
+    /** When its callers need a check for other reasons than a deadline; {@code Long.MAX_VALUE} for never. */
+    public long nextPollNs(long nowNs, long protocolNowNs) {
+        return requests == null ? Long.MAX_VALUE : requests.nextPollNs(nowNs, protocolNowNs);
     }
 
-    /** Looks at deadlines of callers, which are on real time, and repeats lost questions, which are on {@code protocolNowNs}. */
-    public void checkDeadlines(long nowNs, long protocolNowNs) {
-        requests().checkDeadlines(nowNs, protocolNowNs);
-        snapshots.checkDeadlines(nowNs);
+    public long appliedIndex() {
+        return feed.appliedIndex();
     }
 
     /** Removes and returns the requests that the successor of this replica can serve after a snapshot install. */
@@ -530,7 +524,7 @@ public final class Replica extends Scheduled {
     public boolean isIdle() {
         return failure == null
                 && !recovering
-                && !hasPending()
+                && callers().isEmpty()
                 && feed.isIdle(raft.lastIndex())
                 && snapshots.isIdle(turnNs)
                 && compactable() < raft.firstIndex();
@@ -583,7 +577,7 @@ public final class Replica extends Scheduled {
     }
 
     /** True if the common heartbeat at {@code nowNs} may pass over this leader. */
-    public boolean isResting(long nowNs) {
-        return quiet && quietUntilNs - nowNs > 0;
+    public boolean isResting(long nowNs, boolean evenIfBusy) {
+        return (quiet || evenIfBusy) && quietUntilNs > nowNs;
     }
 }

@@ -128,4 +128,7 @@ public interface ReplicaServices {
     long clockNs();
 
     Measurements metrics();
+
+    /** The blocks that a replica's log may have before a snapshot is due: its share of what the host's heap should index. */
+    long logBlocksPerReplica();
 }

@@ -1,47 +1,64 @@
 package io.flotilla.replica;
 
-/** A replica's timer and its places on the lists of its step worker. A base class, to save an object per replica. */
+/**
+ * A replica's timer, its deadlines, and its places on the lists of its step worker. A base class, to save an object per
+ * replica. Deadlines are on the engine's clock; {@code Long.MAX_VALUE} means none. Owned by the step worker.
+ */
 public abstract class Scheduled {
+    /** The lists of a step worker, as bits. */
+    public enum WorkList {
+        /** Leaders that send heartbeats at every interval. */
+        REGULAR_HEARTBEATS(1),
+        /** Leaders that wait for their turn to send heartbeats. */
+        PACED_HEARTBEATS(2),
+        /** Leaders whose messages may have been lost. */
+        SUSPECTED_LOSS(4),
+        /** Replicas that wait for a snapshot thread. */
+        SNAPSHOT(8),
+        /** On-disk state machines that wait for their sync. */
+        SYNC(16),
+        /** Replicas that had no leader at the last removal probe. */
+        LEADERLESS(32);
+
+        private final int bit;
+
+        WorkList(int bit) {
+            this.bit = bit;
+        }
+    }
+
     // These four belong to the TimerWheel.
     long timerDeadlineNs = Long.MAX_VALUE;
     short timerBucket;
     Scheduled nextTimer = this;
     Scheduled previousTimer = this;
-    /** On the worker's list of replicas where callers wait. */
-    private boolean listedAsPending;
-    /** On the worker's list of leaders whose commit index some member does not know. */
-    private boolean listedAsLagging;
-    /** On the worker's list of those that wait for a snapshot thread. */
-    private boolean listedAsSaver;
-    /** On the worker's list of leaders. */
-    private boolean listedAsLeader;
 
-    /** Notes that the replica is on (off) the worker's list of those where callers wait; true if that is a change. */
-    public boolean listAsPending(boolean listed) {
-        boolean change = listedAsPending != listed;
-        listedAsPending = listed;
+    /** When the deadlines of its callers must be checked. May be early. */
+    public long callersDueNs = Long.MAX_VALUE;
+
+    /** When a leader announces a commit index that no append has carried. */
+    public long commitDueNs = Long.MAX_VALUE;
+
+    /** When its status is refreshed, its log compacted, and it may fall asleep. */
+    public long maintenanceDueNs = Long.MAX_VALUE;
+
+    /** The admission period in which it took a slot for its requests; 0 if it holds none. */
+    public int slotPeriod;
+
+    /** Its applied index when it took that slot. */
+    public long slotIndex;
+
+    private byte lists;
+
+    /** Notes whether the replica is on a list. Returns true if that is a change. */
+    public boolean setListed(WorkList list, boolean listed) {
+        boolean change = isListed(list) != listed;
+        lists = (byte) (listed ? lists | list.bit : lists & ~list.bit);
         return change;
     }
 
-    /** As {@link #listAsPending}, for leaders whose commit index some member does not know. */
-    public boolean listAsLagging(boolean listed) {
-        boolean change = listedAsLagging != listed;
-        listedAsLagging = listed;
-        return change;
-    }
-
-    /** As {@link #listAsPending}, for replicas that wait for a snapshot thread. */
-    public boolean listAsSaver(boolean listed) {
-        boolean change = listedAsSaver != listed;
-        listedAsSaver = listed;
-        return change;
-    }
-
-    /** As {@link #listAsPending}, for leaders. */
-    public boolean listAsLeader(boolean listed) {
-        boolean change = listedAsLeader != listed;
-        listedAsLeader = listed;
-        return change;
+    public boolean isListed(WorkList list) {
+        return (lists & list.bit) != 0;
     }
 
     /** {@code Long.MAX_VALUE} if the replica has no timer. */

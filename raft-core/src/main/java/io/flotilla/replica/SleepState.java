@@ -26,15 +26,20 @@ public final class SleepState {
     /** Whether it has been asked for its vote since it was queued, so that another replica is holding the election. */
     public boolean sawCandidate;
 
-    /** The membership in which it last offered or agreed to sleep, so that others may rely on it; null if none do. */
-    public @Nullable Membership sleptIn;
-    /** The host of the leader whose offer it accepted; empty if it made the offer. Valid while {@link #sleptIn} is set. */
-    public String sleptUnder = "";
+    /** The membership in which it last offered or accepted support or sleep, so that others may rely on it; null if none do. */
+    public @Nullable Membership agreedIn;
+
+    /** The host of the leader whose offer it accepted; empty if it made the offer. Valid while {@link #agreedIn} is set. */
+    public String agreedWith = "";
+
+    /** The step worker on that host whose pulses it relies on. */
+    public short leaderWorker;
+
     /** Whether it woke as a follower and has not heard from its leader since. */
     public boolean awaitsLeader;
     /** Whether it has had a request since it started or woke. */
     public boolean used;
-    /** While awake, the protocol time of its start, its waking or its last request; otherwise when it was suspended. */
+    /** While awake, the protocol time of its start, its waking, or its last request or append; otherwise when it was suspended. */
     public long sinceNs;
 
     public boolean isAwake() {

@@ -5,6 +5,7 @@ import io.flotilla.Outcome;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.model.LocalInput;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.request.SnapshotRequest;
@@ -38,6 +39,9 @@ final class Snapshots {
 
     /** So much log is kept in any case; behind a longer snapshot as much as that has, since a member that takes longer than the group to write as much never catches up. */
     private static final long SERVING_BYTES = 256L << 20;
+
+    /** A shorter log is never worth a snapshot for the sake of the host's heap. */
+    private static final int MIN_BLOCKS = 256;
 
     private static final int MAX_DOUBLINGS = 5;
     private static final int MAX_CALLERS = 1024;
@@ -76,6 +80,9 @@ final class Snapshots {
     /** The newest, if it is known to be damaged. */
     private @Nullable SnapshotRecord damaged;
 
+    /** The blocks that were applied since the last snapshot began. */
+    private int blocks;
+
     private int failures;
     private long notBeforeNs;
 
@@ -86,11 +93,14 @@ final class Snapshots {
         this.services = services;
         this.handle = replica.handle();
         GroupConfig config = handle.config();
-        long hash = (config.groupId() * 31 + config.replicaId()) * 0x9E3779B97F4A7C15L;
-        int share = SPREAD + (int) (hash >>> SPREAD_SHIFT) % SPREAD;
         this.automatic = handle.machine().kind() != StateMachineKind.ON_DISK;
-        this.dueEntries = part(config.snapshotAfterEntries(), share);
-        this.dueBytes = part(config.snapshotAfterBytes(), share);
+        this.dueEntries = part(config.snapshotAfterEntries(), share());
+        this.dueBytes = part(config.snapshotAfterBytes(), share());
+    }
+
+    private int share() {
+        long hash = (replica.key().groupId() * 31 + replica.key().replicaId()) * 0x9E3779B97F4A7C15L;
+        return SPREAD + (int) (hash >>> SPREAD_SHIFT) % SPREAD;
     }
 
     /** {@code share} of {@code 2 * SPREAD} parts. */
@@ -155,8 +165,9 @@ final class Snapshots {
 
     // ---- one after another ------------------------------------------------------------------------------------------
 
-    /** Something was applied. */
-    void onApplied() {
+    /** So many blocks were applied. */
+    void onApplied(int count) {
+        blocks = (int) Math.min(Integer.MAX_VALUE, (long) blocks + count);
         kept.onApplied(feed.appliedIndex(), feed.appliedBytes());
     }
 
@@ -187,8 +198,20 @@ final class Snapshots {
         return snapshot.equals(damaged);
     }
 
-    /** Ends what has taken too long. */
-    void lookAround(long nowNs) {
+    /** Does what is due in an iteration of the replica. The log of an in-memory state machine is compacted at once. */
+    void act(long nowNs) {
+        endServing(nowNs);
+        SnapshotRecord newest = handle.snapshot();
+        if (automatic && newest != null && newest.index() >= raft.firstIndex()) {
+            long index = replica.compactable();
+            if (index >= raft.firstIndex()) {
+                raft.step(new LocalInput.Compact(index), nowNs);
+            }
+        }
+        begin(nowNs);
+    }
+
+    private void endServing(long nowNs) {
         SnapshotRecord now = served;
         if (now != null
                 && (nowNs - servedNs > SERVING_NS
@@ -198,7 +221,7 @@ final class Snapshots {
     }
 
     /** Begins one if it is wanted and possible now. */
-    void begin(long nowNs) {
+    private void begin(long nowNs) {
         if (underWay != null || feed.isBusy() || (callers.isEmpty() && !isDue(nowNs))) {
             return;
         }
@@ -227,6 +250,7 @@ final class Snapshots {
                 replica, header, services.snapshotStorage(), feed.appliedBytes(), new ArrayList<>(callers));
         callers.clear();
         wanted = false;
+        blocks = 0;
         underWay = task;
         saving = true;
         feed.hold(true);
@@ -243,7 +267,15 @@ final class Snapshots {
         SnapshotRecord last = handle.snapshot();
         long bytes = feed.appliedBytes() - savedBytes;
         long entries = feed.appliedIndex() - (last == null ? 0 : last.index());
-        return (bytes >= dueBytes || entries >= dueEntries) && (last == null || bytes >= last.length() / 2);
+        return (bytes >= dueBytes || entries >= dueEntries || hasTooManyBlocks())
+                && (last == null || bytes >= last.length() / 2);
+    }
+
+    /** The log store keeps an index entry per block on the heap, so thousands of busy groups cannot all have long logs. */
+    private boolean hasTooManyBlocks() {
+        return blocks >= MIN_BLOCKS
+                && dueEntries != Long.MAX_VALUE
+                && blocks >= part(services.logBlocksPerReplica(), share());
     }
 
     /** The state is captured: updates go on. */

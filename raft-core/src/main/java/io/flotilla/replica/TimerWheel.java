@@ -32,6 +32,16 @@ public final class TimerWheel {
         return count;
     }
 
+    /** The end of the first tick that may have a due timer; {@code Long.MAX_VALUE} if there are no timers. */
+    public long nextDueNs() {
+        for (long at = tick; count > 0 && at < tick + BUCKETS; at++) {
+            if (buckets[(int) (at % BUCKETS)] != null) {
+                return startNs + (at + 1) * TICK_NS;
+            }
+        }
+        return Long.MAX_VALUE;
+    }
+
     /** Adds a timer for an owner that has none. A deadline in the past counts as the current tick. */
     public void add(Scheduled owner, long deadlineNs) {
         int bucket = (int) (Math.max(tick, (deadlineNs - startNs) / TICK_NS) % BUCKETS);

@@ -35,6 +35,11 @@ public final class Proposal extends TimedRequest<ProposalResult> {
         this.routing = routing;
     }
 
+    /** Returns the proposal that a request is or carries; null for other requests. */
+    public static @Nullable Proposal of(Request request) {
+        return request.future() instanceof Proposal proposal ? proposal : null;
+    }
+
     /** The command; read only. */
     public byte[] payload() {
         return payload;

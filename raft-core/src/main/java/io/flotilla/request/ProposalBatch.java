@@ -69,6 +69,20 @@ public final class ProposalBatch {
         return earliestDeadlineNs - nowNs <= 0;
     }
 
+    /** The earliest deadline that has not passed; {@code Long.MAX_VALUE} for none. */
+    public long nextDeadlineNs(long nowNs) {
+        if (!hasLate(nowNs)) {
+            return earliestDeadlineNs;
+        }
+        long next = Long.MAX_VALUE;
+        for (Proposal proposal : proposals) {
+            if (proposal.deadlineNs() - nowNs > 0) {
+                next = Math.min(next, proposal.deadlineNs());
+            }
+        }
+        return next;
+    }
+
     /** Adds the proposals whose deadline has passed and that are not done. */
     public void collectLate(long nowNs, List<Proposal> into) {
         if (!hasLate(nowNs)) {

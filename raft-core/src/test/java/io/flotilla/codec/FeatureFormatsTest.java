@@ -103,6 +103,8 @@ class FeatureFormatsTest {
                                 3,
                                 Verdict.ACCEPTED,
                                 Membership.ofVoters(new TreeMap<>(Map.of(2L, "b"))))),
+                host("Support", new HostMessage.Support(HostMessage.Support.Step.ACCEPT, GROUP, UID, 2, 3, 4, 5)),
+                request("Echo", new HostRequest.Echo(1, GROUP, true), 0),
                 request("Sleep", new HostRequest.Sleep(1, GROUP, UID, HostRequest.Sleep.Step.ACCEPT, 2, 3, 4), 0),
                 request("Reconfigure", new HostRequest.Reconfigure(0, GROUP, UID, 0, target, 5), 0),
                 request(

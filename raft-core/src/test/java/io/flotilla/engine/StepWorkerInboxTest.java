@@ -29,7 +29,7 @@ class StepWorkerInboxTest {
     }
 
     private long waitingBytes() {
-        worker.lookAround();
+        worker.periodicWork().lookAround();
         return worker.counters().load().published().getOrDefault(WAITING, 0L);
     }
 

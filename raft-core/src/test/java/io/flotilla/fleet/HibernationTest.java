@@ -81,6 +81,50 @@ class HibernationTest {
     }
 
     @Test
+    void replicaThatHasSentASnapshotSleepsAgain() {
+        fleet.compact(1, 2, 3);
+        fleet.await(fleet.host(1).addMember(1, "h4", "", TIMEOUT));
+        fleet.write(1);
+        fleet.stage.runFor(30_000);
+
+        awaitAsleep(1, 2, 3, 4);
+    }
+
+    @Test
+    void idleGroupRetriesAFailedSnapshot() {
+        Map<Long, String> members = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
+        for (int host = 1; host <= 3; host++) {
+            fleet.host(host)
+                    .startReplica(
+                            GroupConfig.founding(2, host, members).withSnapshotAfter(20, 1 << 20),
+                            CounterMachine.factory());
+        }
+        fleet.stage.snapshots("h2").setFull(true);
+        IntStream.range(0, 50).forEach(i -> fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT)));
+        fleet.stage.runFor(5_000);
+        assertThat(fleet.host(2).info(2).firstIndex()).isEqualTo(1);
+
+        fleet.stage.snapshots("h2").setFull(false);
+
+        fleet.until(() -> fleet.host(2).info(2).firstIndex() > 1);
+    }
+
+    @Test
+    void returningMemberThatDoesNotKnowTheLeaderWakesItThroughAFollower() {
+        fleet.mute(3, 4);
+        fleet.mute(3, 2);
+        fleet.mute(3, 1);
+        fleet.await(fleet.host(1).addMember(1, "h4", "", TIMEOUT));
+        fleet.await(fleet.host(1).transferLeadership(1, 4, TIMEOUT));
+        fleet.write(4);
+        awaitAsleep(1, 2, 4);
+        fleet.stage.setLoss("h3", "h2", 0);
+        fleet.stage.setLoss("h4", "h3", 0);
+
+        fleet.until(() -> fleet.host(3).leader(1).replicaId() == 4);
+    }
+
+    @Test
     void isolatedSleepingLeaderServesNoReadAndStepsDown() {
         fleet.mute(1, 2);
         fleet.mute(1, 3);

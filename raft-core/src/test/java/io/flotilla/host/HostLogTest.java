@@ -51,6 +51,24 @@ class HostLogTest {
                         "service restored for 4 groups: 2, 3, 4, 5");
     }
 
+    @Test
+    void firstElectionsGetNoWarningWhileTheyProgress() {
+        HostLog log = new HostLog("h1", 0);
+        groups(0).forEach((group, status) -> log.onStatus(group, status, 0));
+        for (long group = 2; group <= 5; group++) {
+            long nowNs = TimeUnit.SECONDS.toNanos(2 * group);
+            log.onStatus(group, groups(2).values().stream().toList().get(1), nowNs);
+            log.write(nowNs, groups(0));
+        }
+        assertThat(lines.list).isEmpty();
+
+        log.write(TimeUnit.SECONDS.toNanos(14), groups(2));
+
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .containsExactly("cannot serve group 1; without a leader");
+    }
+
     /** Group 1 has no leader, the others have this one; 0 for none. */
     private static Map<Long, ReplicaStatus> groups(long others) {
         Map<Long, ReplicaStatus> groups = new TreeMap<>();

@@ -51,7 +51,7 @@ class UnderWayTest {
         sim.cluster.runFor(1_500);
         assertThat(of(sim.host(leader)))
                 .containsEntry("proposal_bytes", 200L)
-                .containsEntry("memory_lent_bytes", 64L << 10)
+                .containsEntry("memory_lent_bytes", 1L << 10)
                 .containsEntry("groups_with_callers", 1L)
                 .containsEntry("write_batches", 2L)
                 .containsKey("log_bytes");

@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import static io.flotilla.replica.MemoryBudget.PORTION_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.config.EngineConfig;
 import org.junit.jupiter.api.Test;
 
 /** What a group's limit borrows of the host's budget. */
@@ -59,10 +60,18 @@ class ProposalLimitTest {
     }
 
     @Test
+    void theDefaultBudgetIsEnoughForAProposalInEachOfVeryManyGroups() {
+        MemoryBudget host = new MemoryBudget(EngineConfig.DEFAULT.maxBytesInMemory());
+        for (int group = 0; group < 100_000; group++) {
+            assertThat(new ProposalLimit(1 << 20, host).admit(100)).isTrue();
+        }
+    }
+
+    @Test
     void aLimitBeyondAnyMemoryIsTaken() {
         ProposalLimit wide = new ProposalLimit(Long.MAX_VALUE, new MemoryBudget(Long.MAX_VALUE));
-        assertThat(wide.admit(1L << 38)).isTrue();
-        assertThat(wide.borrowedBytes()).isEqualTo(1L << 38);
+        assertThat(wide.admit(1L << 35)).isTrue();
+        assertThat(wide.borrowedBytes()).isEqualTo(1L << 35);
         assertThat(wide.admit(1)).isFalse();
     }
 }

@@ -17,7 +17,9 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -36,6 +38,7 @@ public final class Stage {
     private final World world;
     private final EngineConfig engine;
     private final InternalLimits limits;
+    private final Set<String> withoutSupport = new TreeSet<>();
     private final TreeMap<String, String> addresses = new TreeMap<>();
     /** By host: what its configuration has in place of {@link #addresses}. */
     private final TreeMap<String, Map<String, String>> told = new TreeMap<>();
@@ -92,7 +95,7 @@ public final class Stage {
     /** As {@link #start(String, String, String)}, with a source of randomness that the test may break. */
     public NodeHost start(String diskOf, String deployment, String hostId, RandomSource random) {
         SimHost host = hostOf(diskOf);
-        SimAgents agents = new SimAgents(world, host, limits);
+        SimAgents agents = new SimAgents(world, host, limits.withSupport(!withoutSupport.contains(hostId)));
         String listens = places.getOrDefault(hostId, addresses.getOrDefault(hostId, hostId + ":1"));
         Endpoint endpoint = new Endpoint(world, host, listens, true);
         NodeHostConfig.Builder config = NodeHostConfig.builder(
@@ -145,6 +148,15 @@ public final class Stage {
     /** Wraps each log store that is opened from now on, given its host. */
     public void wrapStores(BiFunction<String, LogDbFactory, LogDbFactory> wrap) {
         stores = wrap;
+    }
+
+    /** From its next start, a host uses heartbeats for awake groups like release {@code a30804b1}, or no longer does. */
+    public void setOlderLiveness(String hostId, boolean older) {
+        if (older) {
+            withoutSupport.add(hostId);
+        } else {
+            withoutSupport.remove(hostId);
+        }
     }
 
     /** The clock, event queue and network under this stage. */

@@ -42,6 +42,10 @@ final class ElectionPacer {
     private final int maxAdmitted;
     private final Predicate<Replica> canReachQuorum;
     private final List<Admitted> admitted = new ArrayList<>();
+    private final int maxUrgent;
+    /** Elections for which callers wait. They have slots of their own, and no queue: the callers ask again. */
+    private final List<Admitted> urgent = new ArrayList<>();
+
     private final ArrayDeque<Replica> first = new ArrayDeque<>();
     private final ArrayDeque<Replica> later = new ArrayDeque<>();
     private final RetryQueue failed = new RetryQueue();
@@ -51,7 +55,8 @@ final class ElectionPacer {
     /** When {@link #later} was last empty. */
     private long laterSinceNs;
 
-    ElectionPacer(int maxAdmitted, Predicate<Replica> canReachQuorum) {
+    ElectionPacer(int maxAdmitted, int maxUrgent, Predicate<Replica> canReachQuorum) {
+        this.maxUrgent = maxUrgent;
         this.maxAdmitted = maxAdmitted;
         this.canReachQuorum = canReachQuorum;
     }
@@ -72,8 +77,17 @@ final class ElectionPacer {
         return true;
     }
 
+    /** Admits an election for which callers wait, if there are not too many of those. */
+    boolean tryAdmitUrgent(Replica replica, long nowNs) {
+        if (urgent.size() >= maxUrgent) {
+            return false;
+        }
+        urgent.add(new Admitted(replica, true, nowNs + replica.electionTimeoutNs()));
+        return true;
+    }
+
     /** Queues a suspended replica. It keeps its place if it is in a regular queue, or in the right retry queue. */
-    void enqueue(Replica replica, boolean urgent, long nowNs) {
+    void enqueue(Replica replica, boolean goesFirst, long nowNs) {
         replica.sleep().sawCandidate = false;
         RetryQueue retry = retryQueueOf(replica);
         if (later.isEmpty()) {
@@ -83,7 +97,7 @@ final class ElectionPacer {
                 || (retry != unreachable && unreachable.waiting.remove(replica));
         if (moved || !replica.sleep().queued) {
             replica.sleep().queued = true;
-            (retry != null ? retry.waiting : urgent ? first : later).add(replica);
+            (retry != null ? retry.waiting : goesFirst ? first : later).add(replica);
         }
     }
 
@@ -101,6 +115,7 @@ final class ElectionPacer {
 
     /** Passes queued replicas to {@code wake} while there is room. Those that no longer need a turn are dropped. */
     void admit(long nowNs, Consumer<Replica> wake) {
+        urgent.removeIf(each -> each.isOver(nowNs));
         admitted.removeIf(each -> each.isOver(nowNs));
         while (admitted.size() < maxAdmitted
                 && (!first.isEmpty() || (!later.isEmpty() && isDue(later.element(), nowNs)))) {

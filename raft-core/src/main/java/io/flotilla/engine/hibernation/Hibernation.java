@@ -2,22 +2,28 @@ package io.flotilla.engine.hibernation;
 
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.Sleep;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.hibernation.HostPulses.Lapse;
 import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.SleepPolicy;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;
-import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.raft.Support;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SleepState;
 import io.flotilla.replica.SleepState.Phase;
+import io.flotilla.request.ReadRequest;
+import io.flotilla.request.Request;
+import io.flotilla.request.SnapshotRequest;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
@@ -27,14 +33,13 @@ import org.jspecify.annotations.Nullable;
  * Puts the idle groups of a step worker to sleep, and wakes them. Owned by that worker. The safety argument is in {@link
  * io.flotilla.raft.Suspension}.
  *
- * <p>An idle leader adds an offer to its heartbeats. Each idle member sleeps and accepts; the leader sleeps last. Any
- * request or message wakes a replica. A group cannot stay half asleep: an awake leader repeats its heartbeats, any other
- * awake replica repeats its pre-votes, and {@link HostPulses} reports replicas and hosts that are gone.
+ * <p>Replicas that support each other ({@link SupportAgreements}) fall asleep on their own, and any request or message
+ * wakes them. With a member on a host without that feature, an idle leader adds an offer to its heartbeats instead. The
+ * member sleeps and accepts, and the leader sleeps last. Such a pair cannot stay half asleep: an awake leader repeats its
+ * heartbeats, and any other awake replica repeats its pre-votes.
  *
- * <p>Convergence. A sleeping replica relies on the replicas with which it exchanged the offer, and has no other contact
- * with its group. So a replica that has offered or accepted sends them a notice when that agreement ends: when it stops,
- * learns of a new membership, changes its term or leader, or sleeps again without them. If the notice is lost, the next
- * pulse shows that, and if the pulses are lost too, they time out. Either way the sleeper wakes, and stays awake until it
+ * <p>Convergence. A sleeping replica has no contact with its group, so both kinds of agreement end with a notice, as
+ * described there. A leader that sleeps without a member sends it one too. The sleeper then wakes, and stays awake until it
  * agrees with a leader again.
  */
 public final class Hibernation implements SleepPolicy {
@@ -52,6 +57,8 @@ public final class Hibernation implements SleepPolicy {
     private final Outbound outbound;
     private final PeerIncarnations peers;
     private final HostPulses pulses;
+    private final SupportAgreements agreements;
+    private final LossDetector losses;
     private final ElectionPacer pacer;
     private final Long2ObjectHashMap<Offer> offers = new Long2ObjectHashMap<>();
     private long nextOfferId;
@@ -59,19 +66,23 @@ public final class Hibernation implements SleepPolicy {
     /** @param seed a random number that tells this worker from all others, and from its earlier runs */
     public Hibernation(
             EngineConfig config,
+            InternalLimits limits,
             int worker,
             long seed,
             ActiveReplicas groups,
             Timers timers,
             Outbound outbound,
-            PeerIncarnations peers) {
+            PeerIncarnations peers,
+            LossDetector losses) {
         this.enabled = config.hibernation();
-        this.pacer = new ElectionPacer(config.maxElections(), this::canReachQuorum);
+        this.pacer = new ElectionPacer(config.maxElections(), limits.pacedRounds(), this::canReachQuorum);
         this.groups = groups;
         this.timers = timers;
         this.outbound = outbound;
         this.peers = peers;
         this.pulses = new HostPulses(worker, seed, outbound);
+        this.agreements = new SupportAgreements(enabled && limits.support(), groups, timers, outbound, peers, pulses);
+        this.losses = losses;
         this.nextOfferId = seed;
     }
 
@@ -79,32 +90,79 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onHeartbeat(Replica leader) {
+        agreements.onHeartbeat(leader);
+        trySleep(leader);
+    }
+
+    /** Lets a replica without heartbeats sleep if it is idle. Returns the protocol time of the next call that it needs. */
+    public long maintain(Replica replica) {
+        Support support = replica.raft().support();
+        boolean leads = replica.raft().role() == RoleKind.LEADER;
+        if (leads ? replica.raft().heartbeats() != Support.Heartbeats.NONE : !support.reliesOnPulses()) {
+            return timers.protocolNowNs();
+        }
+        if (leads) {
+            trySleep(replica);
+        } else if (replica.raft().commitIndex() < replica.raft().lastIndex()
+                && timers.protocolNowNs() - support.leaderHeardNs() >= IDLE_TIMEOUTS * replica.electionTimeoutNs()) {
+            agreements.stopRelying(replica, timers.protocolNowNs()); // the commit index may have been lost
+        } else if (hasRested(replica)) {
+            groups.act();
+            if (isSettled(replica) && allHostsHibernate(replica)) {
+                groups.suspend(replica, Phase.ASLEEP);
+            }
+        }
+        return isSettled(replica)
+                ? replica.sleep().sinceNs + IDLE_TIMEOUTS * replica.electionTimeoutNs()
+                : timers.protocolNowNs();
+    }
+
+    private static boolean isSettled(Replica replica) {
+        return replica.sleep().isAwake()
+                && replica.isIdle()
+                && replica.raft().suspension().isSettled();
+    }
+
+    private void trySleep(Replica leader) {
         SleepState state = leader.sleep();
         Offer offer = offers.remove(leader.key().groupId());
         if (!enabled || !(hasRested(leader) || (!state.used && (groups.count() > CROWD || pacer.hasBacklog())))) {
             return;
         }
         List<Long> partners = partnersOf(leader);
-        if (partners == null) {
+        if (partners == null || !allHostsHibernate(leader)) {
             return;
         }
-        for (Member member : leader.raft().membership().members().values()) {
-            if (peers.lacksFeature(member.hostId(), Handshake.HIBERNATION)) {
-                return;
+        List<String> hosts = new ArrayList<>(0);
+        for (long partner : partners) {
+            if (leader.raft().support().liveness(partner) != Support.Liveness.PULSES) {
+                hosts.add(leader.hostOf(partner));
             }
         }
-        groups.input(leader, new LocalInput.MatchDue()); // lets the members compact their logs first
-        List<String> hosts = partners.stream().map(leader::hostOf).toList();
+        if (hosts.stream().anyMatch(agreements::isPossibleWith)) {
+            return; // it is about to accept support
+        }
+        if (leader.raft().matchedByAll() < leader.raft().lastIndex()) {
+            groups.input(leader, new LocalInput.MatchDue()); // lets the members compact their logs first
+        }
         if (offer == null || offer.index != leader.raft().lastIndex() || !offer.partners.equals(partners)) {
             offer = new Offer(nextOfferId++, leader.raft().lastIndex(), partners, new ArrayList<>(hosts));
         }
-        state.sleptIn = leader.raft().membership();
-        state.sleptUnder = "";
+        SupportAgreements.agree(leader, "");
         offers.put(leader.key().groupId(), offer);
         for (String host : hosts) {
             send(leader, host, Sleep.Step.OFFER, offer.id);
         }
         sleepIfAccepted(leader, offer);
+    }
+
+    private boolean allHostsHibernate(Replica replica) {
+        for (Member member : replica.raft().membership().members().values()) {
+            if (peers.lacksFeature(member.hostId(), Handshake.HIBERNATION)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private boolean hasRested(Replica replica) {
@@ -132,7 +190,9 @@ public final class Hibernation implements SleepPolicy {
             return;
         }
         if (message.step() == Sleep.Step.WAKE) {
-            keepAwake(replica);
+            offers.remove(replica.key().groupId());
+            agreements.useHeartbeats(replica, host);
+            groups.touch(replica);
             return;
         }
         groups.act(); // the heartbeat that came with this message
@@ -151,8 +211,7 @@ public final class Hibernation implements SleepPolicy {
         } else if (host.equals(leaderHost(replica))
                 && isIdle(replica)
                 && raft.suspension().isSettled()) {
-            replica.sleep().sleptIn = raft.membership();
-            replica.sleep().sleptUnder = host;
+            SupportAgreements.agree(replica, host);
             groups.suspend(replica, Phase.ASLEEP);
             send(replica, host, Sleep.Step.ACCEPT, message.requestId());
         }
@@ -165,7 +224,8 @@ public final class Hibernation implements SleepPolicy {
         offers.remove(leader.key().groupId());
         groups.act();
         if (offer.partners.equals(partnersOf(leader))) {
-            notifyMembers(leader, offer.partners); // one that seems to be down may be asleep with an older log
+            // One that seems to be down may be asleep with an older log.
+            agreements.notifyMembers(leader, offer.partners);
             groups.suspend(leader, Phase.ASLEEP);
         }
     }
@@ -185,19 +245,43 @@ public final class Hibernation implements SleepPolicy {
 
     // ---- waking -----------------------------------------------------------------------------------------------------
 
-    /** A caller's request is about to reach the replica. Its election, if it needs one, does not wait for the pacer. */
-    public void onRequest(Replica replica) {
+    /** As {@link #onRequest(Replica)}, but a request that needs no leader starts no election, and so never waits. */
+    public boolean onRequest(Replica replica, Request request) {
+        if (replica.sleep().phase == Phase.PARKED
+                && (request instanceof SnapshotRequest || (request instanceof ReadRequest read && read.index() >= 0))) {
+            wake(replica);
+        }
+        return onRequest(replica);
+    }
+
+    /**
+     * A caller's request is about to reach the replica. Its election, if it needs one, goes before those in the pacer's queues.
+     *
+     * @return false if the replica stays parked, because too many such elections are in progress
+     */
+    public boolean onRequest(Replica replica) {
+        if (replica.sleep().phase == Phase.PARKED && !pacer.tryAdmitUrgent(replica, timers.protocolNowNs())) {
+            return false;
+        }
         if (!replica.sleep().isAwake()) {
             wakeAndElect(replica);
         }
         replica.sleep().onRequest(timers.protocolNowNs());
+        return true;
     }
 
-    /** Wakes the replica for a message. Returns false for a late heartbeat response, which a sleeping leader drops. */
+    /** Wakes the replica for a message. Returns false if the message needs no more handling. */
     public boolean onMessage(Replica replica, Message message) {
         if (!replica.sleep().isAwake()) {
             if (message instanceof Message.HeartbeatResponse
                     && message.term() <= replica.raft().term()) {
+                return false;
+            }
+            if (message instanceof Message.MatchedByAll && isFromLeader(replica, message)) {
+                replica.onMessage(message, timers.protocolNowNs());
+                if (!replica.isIdle()) {
+                    groups.touch(replica); // to compact its log
+                }
                 return false;
             }
             wakeFor(replica, message);
@@ -211,12 +295,36 @@ public final class Hibernation implements SleepPolicy {
         if (replica.sleep().awaitsLeader && message.from() == replica.raft().leaderId()) {
             replica.sleep().awaitsLeader = false;
         }
-        if (message instanceof Message.ReadIndexRequest) {
+        if (message instanceof Message.Replicate) {
+            replica.sleep().sinceNs = timers.protocolNowNs();
+        } else if (message instanceof Message.PreVote preVote) {
+            onPreVote(replica, preVote);
+        } else if (message instanceof Message.ReadIndexRequest) {
             replica.sleep().onRequest(timers.protocolNowNs());
         } else if (message instanceof Message.RequestVote) {
             replica.sleep().sawCandidate = true;
         }
         return true;
+    }
+
+    private static boolean isFromLeader(Replica replica, Message message) {
+        return message.from() == replica.raft().leaderId()
+                && message.term() == replica.raft().term();
+    }
+
+    /** The sender has no leader, so it neither leads nor supports anybody. */
+    private void onPreVote(Replica replica, Message.PreVote preVote) {
+        RaftNode raft = replica.raft();
+        agreements.useHeartbeats(replica, replica.hostOf(preVote.from()));
+        if (!raft.support().reliesOnPulses()) {
+            return;
+        }
+        if (preVote.from() == raft.leaderId()) {
+            groups.input(replica, new LocalInput.LeaderLost());
+        } else if (preVote.lastTerm() < raft.term() || preVote.lastIndex() < raft.membershipIndex()) {
+            // The sender's membership may lack the leader, so it cannot wake the leader itself.
+            send(replica, leaderHost(replica), Sleep.Step.WAKE, 0);
+        }
     }
 
     private void wakeFor(Replica replica, Message message) {
@@ -239,7 +347,9 @@ public final class Hibernation implements SleepPolicy {
     public void wake(Replica replica) {
         groups.resume(replica);
         String leaderHost = leaderHost(replica);
-        if (pulses.isLost(leaderHost)) {
+        if (replica.raft().support().reliesOnPulses()) {
+            replica.sleep().awaitsLeader = true;
+        } else if (pulses.isLost(leaderHost)) {
             groups.input(replica, new LocalInput.LeaderLost());
         } else if (!leaderHost.isEmpty()) {
             send(replica, leaderHost, Sleep.Step.WAKE, 0); // or this replica would time out on a healthy leader
@@ -256,11 +366,6 @@ public final class Hibernation implements SleepPolicy {
         }
     }
 
-    private void keepAwake(Replica replica) {
-        offers.remove(replica.key().groupId());
-        groups.touch(replica);
-    }
-
     /** The host of the leader; empty if none is known, or this replica leads. */
     private static String leaderHost(Replica replica) {
         return replica.raft().role() == RoleKind.LEADER
@@ -271,53 +376,27 @@ public final class Hibernation implements SleepPolicy {
     @Override
     public void onGone(Replica replica) {
         offers.remove(replica.key().groupId());
-        notifyMembers(replica, List.of());
-        replica.sleep().sleptIn = null;
+        agreements.withdraw(replica);
     }
 
     @Override
     public void onMembership(Replica replica) {
-        onGone(replica); // a member that was removed in its sleep gets no more heartbeats
+        onGone(replica);
     }
 
     @Override
     public void onLeadership(Replica replica) {
-        endAgreement(replica);
+        onGone(replica); // the next leader may be unable to reach a replica that still relies on the former one
         replica.sleep().triedElection &= replica.raft().leaderId() == 0;
-    }
-
-    /** The next leader may be unable to reach a replica that still sleeps under the former one. */
-    private void endAgreement(Replica replica) {
-        SleepState state = replica.sleep();
-        if (state.sleptIn == null) {
-            return;
-        }
-        if (state.sleptUnder.isEmpty()) {
-            onGone(replica);
-        } else {
-            pulses.sendNotice(state.sleptUnder, replica.key().groupId());
-            state.sleptIn = null;
-        }
-    }
-
-    private void notifyMembers(Replica replica, List<Long> except) {
-        Membership sleptIn = replica.sleep().sleptIn;
-        if (sleptIn == null) {
-            return;
-        }
-        sleptIn.members().forEach((id, member) -> {
-            if (id != replica.key().replicaId() && !except.contains(id)) {
-                pulses.sendNotice(member.hostId(), replica.key().groupId());
-            }
-        });
     }
 
     // ---- liveness of hosts ------------------------------------------------------------------------------------------
 
     public void onPulse(HostMessage.Pulse pulse, String host) {
         boolean returned = !pulses.isHeard(host);
-        if (!pulses.onPulse(host, pulse, timers.protocolNowNs())) {
-            doubt(host);
+        Lapse lapse = pulses.onPulse(host, pulse, timers.protocolNowNs());
+        if (lapse != null) {
+            doubt(lapse);
         }
         if (returned) {
             retrySooner(host);
@@ -326,14 +405,32 @@ public final class Hibernation implements SleepPolicy {
         Replica replica = pulse.notice() ? groups.find(pulse.groupId()) : null;
         if (replica != null) {
             offers.remove(pulse.groupId());
+            agreements.onNotice(replica, host);
             doubt(replica, host);
         }
     }
 
+    public void onSupport(HostMessage.Support message, String host) {
+        agreements.onSupport(message, host);
+    }
+
+    public void onEcho(HostRequest.Echo echo, String host) {
+        losses.onEcho(echo, host);
+    }
+
+    @Override
+    public void onUnanswered(Replica leader) {
+        losses.suspect(leader);
+    }
+
     /** Wakes the leaders whose member on that host may never have been started, because it cannot wake them itself. */
     public void onReachable(String host) {
+        boolean forbidsSleep = peers.lacksFeature(host, Handshake.HIBERNATION);
         for (Replica replica : groups.all()) {
             RaftNode raft = replica.raft();
+            if (forbidsSleep && replica.memberOn(host) != 0) {
+                queueToWake(replica);
+            }
             if (raft.role() == RoleKind.LEADER
                     && raft.matchedByAll() == 0
                     && !raft.isStreamingTo(replica.memberOn(host))) {
@@ -342,20 +439,22 @@ public final class Hibernation implements SleepPolicy {
         }
     }
 
-    /** The protocol time from which {@link #beat} has work; {@code Long.MAX_VALUE} for never. */
+    /** The time from which {@link #beat} has work; {@code Long.MAX_VALUE} for never. */
     public long nextBeatNs() {
-        return pulses.nextDeadlineNs(timers.protocolNowNs());
+        return losses.hasSuspects() ? timers.nowNs() : pulses.nextDeadlineNs(timers);
     }
 
     /** Called at most once per heartbeat interval. A host with a stalled log store goes silent, so its groups wake. */
     public void beat(boolean storeStalled) {
+        agreements.setPaused(storeStalled);
         if (!storeStalled) {
-            pulses.sendPulses(timers.protocolNowNs(), timers.heartbeatPeriodNs());
+            pulses.sendPulses(timers.nowNs(), timers.heartbeatPeriodNs());
         }
-        for (String host : pulses.expire(timers.protocolNowNs())) {
-            electWithout(host);
-            doubt(host);
+        for (Lapse lapse : pulses.expire(timers.protocolNowNs())) {
+            doubt(lapse);
+            electWithout(lapse.host());
         }
+        losses.beat();
     }
 
     /** A follower that woke while its leader's host was already silent need not wait out a second timeout. */
@@ -363,7 +462,10 @@ public final class Hibernation implements SleepPolicy {
         List<Replica> orphans = new ArrayList<>();
         for (int i = 0; i < groups.count(); i++) {
             Replica replica = groups.get(i);
-            if (replica.sleep().awaitsLeader && replica.failure() == null && lostHost.equals(leaderHost(replica))) {
+            if (replica.sleep().awaitsLeader
+                    && replica.failure() == null
+                    && !replica.raft().support().reliesOnPulses()
+                    && lostHost.equals(leaderHost(replica))) {
                 orphans.add(replica);
             }
         }
@@ -375,18 +477,30 @@ public final class Hibernation implements SleepPolicy {
         }
     }
 
-    /** Queues every sleeping replica that relies on the host. */
-    private void doubt(String host) {
+    /** Ends the support that rests on those pulses, and queues the sleeping replicas that relied on them. */
+    private void doubt(Lapse lapse) {
         offers.clear();
-        groups.all().forEach(replica -> doubt(replica, host));
+        for (Replica replica : groups.all()) {
+            if (agreements.onLapse(replica, lapse)) {
+                doubt(replica, lapse.host());
+            }
+        }
     }
 
     private void doubt(Replica replica, String host) {
         boolean leads = replica.raft().role() == RoleKind.LEADER;
-        if (replica.sleep().phase == Phase.ASLEEP
-                && (leads ? replica.memberOn(host) != 0 : host.equals(leaderHost(replica)))) {
+        if (leads ? replica.memberOn(host) != 0 : host.equals(leaderHost(replica))) {
+            queueToWake(replica);
+        }
+    }
+
+    private void queueToWake(Replica replica) {
+        if (replica.sleep().phase == Phase.ASLEEP) {
             replica.sleep().phase = Phase.UNSURE;
-            pacer.enqueue(replica, !leads && campaignsFirst(replica), timers.protocolNowNs());
+            pacer.enqueue(
+                    replica,
+                    replica.raft().role() != RoleKind.LEADER && campaignsFirst(replica),
+                    timers.protocolNowNs());
         }
     }
 
@@ -402,7 +516,9 @@ public final class Hibernation implements SleepPolicy {
         if (!replica.sleep().isAwake()) {
             return false;
         }
-        if ((replica.sleep().used && !hasRested(replica)) || pacer.tryAdmit(replica, timers.protocolNowNs())) {
+        long nowNs = timers.protocolNowNs();
+        if ((replica.sleep().used && !hasRested(replica) && pacer.tryAdmitUrgent(replica, nowNs))
+                || pacer.tryAdmit(replica, nowNs)) {
             return true;
         }
         park(replica);

@@ -2,6 +2,7 @@ package io.flotilla.engine.hibernation;
 
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Liveness between hosts, in place of the heartbeats of sleeping groups. Owned by one step worker.
+ * Liveness between hosts, in place of the heartbeats of groups. Owned by one step worker.
  *
  * <p>Each worker sends its peers three pulses per timeout, which is the shortest election timeout of its replicas. The
  * pulse carries the timeout, because the receiver's own groups may use other ones.
@@ -24,9 +25,13 @@ final class HostPulses {
     /** In place of a worker's number, until the first pulse of an expected host arrives. */
     private static final int ANY_WORKER = -1;
 
+    /** The pulses of a peer's worker have stopped, or have shown that a notice is missing. They were complete at {@code heardNs}. */
+    record Lapse(String host, int worker, long heardNs) {}
+
     /** The pulses of one worker of a peer. */
     private static final class Source {
         long epoch;
+        long heardNs;
         long expiresNs;
     }
 
@@ -66,15 +71,16 @@ final class HostPulses {
         }
     }
 
-    /** When a pulse must be sent or a peer expires; {@code Long.MAX_VALUE} for never. */
-    long nextDeadlineNs(long nowNs) {
+    /** When a pulse must be sent or a peer expires, on the engine's clock; {@code Long.MAX_VALUE} for never. */
+    long nextDeadlineNs(Timers timers) {
+        long nowNs = timers.nowNs();
         long next = Long.MAX_VALUE;
         for (Peer peer : peers.values()) {
             if (timeoutMs > 0) {
                 next = Math.min(next, peer.pulseAtNs == null ? nowNs : peer.pulseAtNs);
             }
             for (Source source : peer.sources.values()) {
-                next = Math.min(next, source.expiresNs);
+                next = Math.min(next, timers.toClockNs(source.expiresNs));
             }
         }
         return next;
@@ -105,6 +111,10 @@ final class HostPulses {
         return false;
     }
 
+    int worker() {
+        return worker;
+    }
+
     /** Whether a pulse of that host has arrived, and it has not been lost since. */
     boolean isHeard(String host) {
         Peer peer = peers.get(host);
@@ -125,7 +135,7 @@ final class HostPulses {
         }
     }
 
-    /** Sends the pulses that are due. Called once per {@code periodNs}, so they become due that much earlier. */
+    /** Sends the pulses that are due. Called once per {@code periodNs}, so they become due that much earlier. {@code nowNs} is on the engine's clock, because peers do not know when protocol time stops here. */
     void sendPulses(long nowNs, long periodNs) {
         peers.forEach((host, peer) -> {
             if (timeoutMs > 0 && (peer.pulseAtNs == null || nowNs - peer.pulseAtNs >= 0)) {
@@ -135,8 +145,9 @@ final class HostPulses {
         });
     }
 
-    /** Returns false if a notice was missed or the sender has restarted. */
-    boolean onPulse(String host, HostMessage.Pulse pulse, long nowNs) {
+    /** Returns a lapse if a notice was missed or the sender has restarted; otherwise null. */
+    @Nullable
+    Lapse onPulse(String host, HostMessage.Pulse pulse, long nowNs) {
         Peer peer = peer(host);
         peer.sources.remove(ANY_WORKER);
         Source source = peer.sources.get(pulse.worker());
@@ -145,22 +156,30 @@ final class HostPulses {
             source = new Source();
             peer.sources.put(pulse.worker(), source);
         }
+        Lapse lapse = expected ? null : new Lapse(host, pulse.worker(), source.heardNs);
+        source.heardNs = nowNs;
         source.epoch = pulse.epoch();
         source.expiresNs = nowNs + TimeUnit.MILLISECONDS.toNanos(pulse.timeoutMs());
         peer.lost = false;
-        return expected;
+        return lapse;
     }
 
-    /** Returns the hosts with a worker that has just been silent for its timeout. */
-    List<String> expire(long nowNs) {
-        List<String> lost = new ArrayList<>(0);
+    /** Returns the workers of peers that have just been silent for their timeout. */
+    List<Lapse> expire(long nowNs) {
+        List<Lapse> lapses = new ArrayList<>(0);
         peers.forEach((host, peer) -> {
-            if (peer.sources.values().removeIf(source -> nowNs - source.expiresNs >= 0)) {
+            int before = lapses.size();
+            peer.sources.forEach((number, source) -> {
+                if (nowNs - source.expiresNs >= 0) {
+                    lapses.add(new Lapse(host, number, source.heardNs));
+                }
+            });
+            for (Lapse lapse : lapses.subList(before, lapses.size())) {
+                peer.sources.remove(lapse.worker());
                 peer.lost = true;
-                lost.add(host);
             }
         });
-        return lost;
+        return lapses;
     }
 
     private Peer peer(String host) {

@@ -20,7 +20,9 @@ import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeferredRequests {
     private static final int MAX_WAITING = 65_536;
+
+    /** With more waiting groups than this, each retry takes the next ones in turn. */
+    private static final int GROUPS_PER_RETRY = 256;
 
     /** @param limits the replica that a proposal waits for; null for other requests, or if there is none */
     private record Early(Request request, @Nullable ReplicaHandle limits) {
@@ -52,6 +57,10 @@ public final class DeferredRequests {
     private final TreeMap<Long, ArrayDeque<Early>> waiting = new TreeMap<>();
 
     private int count;
+    /** The last group that had its turn. */
+    private long retriedGroup = Long.MIN_VALUE;
+    /** No waiting request has an earlier deadline. */
+    private long earliestDeadlineNs = Long.MAX_VALUE;
 
     /** Pauses between retries. All have the same length, so the first ends first. */
     private final ArrayDeque<DelayRequest> delays = new ArrayDeque<>();
@@ -160,6 +169,7 @@ public final class DeferredRequests {
             return false;
         }
         count++;
+        earliestDeadlineNs = Math.min(earliestDeadlineNs, early.request.deadlineNs());
         waiting.computeIfAbsent(early.request.groupId(), group -> new ArrayDeque<>())
                 .addLast(early);
         return true;
@@ -186,7 +196,7 @@ public final class DeferredRequests {
         if (count == 0) {
             return;
         }
-        for (Early early : takeAll()) {
+        for (Early early : waiting.size() <= GROUPS_PER_RETRY ? takeAll() : takeDue(nowNs)) {
             Request request = early.request;
             if (request.deadlineNs() - nowNs <= 0) {
                 early.release();
@@ -214,7 +224,36 @@ public final class DeferredRequests {
                 : new FlotillaException.NoLeader(request.groupId());
     }
 
+    /** Takes the requests of the groups whose turn it is, and of those with a request that has timed out. */
+    private List<Early> takeDue(long nowNs) {
+        List<Early> due = new ArrayList<>();
+        for (int i = 0; i < GROUPS_PER_RETRY; i++) {
+            Long next = waiting.higherKey(retriedGroup);
+            retriedGroup = next != null ? next : waiting.firstKey();
+            due.addAll(Objects.requireNonNull(waiting.remove(retriedGroup)));
+        }
+        if (earliestDeadlineNs <= nowNs) {
+            earliestDeadlineNs = Long.MAX_VALUE;
+            for (Iterator<ArrayDeque<Early>> all = waiting.values().iterator(); all.hasNext(); ) {
+                ArrayDeque<Early> ofGroup = all.next();
+                long deadlineNs = Long.MAX_VALUE;
+                for (Early early : ofGroup) {
+                    deadlineNs = Math.min(deadlineNs, early.request.deadlineNs());
+                }
+                if (deadlineNs <= nowNs) {
+                    due.addAll(ofGroup);
+                    all.remove();
+                } else {
+                    earliestDeadlineNs = Math.min(earliestDeadlineNs, deadlineNs);
+                }
+            }
+        }
+        count -= due.size();
+        return due;
+    }
+
     private List<Early> takeAll() {
+        earliestDeadlineNs = Long.MAX_VALUE;
         List<Early> all = new ArrayList<>(count);
         waiting.values().forEach(all::addAll);
         waiting.clear();

@@ -38,7 +38,9 @@ public final class Drainer {
     /** By host: the leaderships that it had when the drain began, plus those it was given since. */
     private final Map<String, Integer> load = new TreeMap<>();
 
-    private final ArrayDeque<Replica> sleepingLeaders = new ArrayDeque<>();
+    /** Leaders that wait for their turn. They may be asleep, or fall asleep meanwhile. */
+    private final ArrayDeque<Replica> queued = new ArrayDeque<>();
+
     private boolean draining;
     private long busyAtNs;
     private long received;
@@ -57,11 +59,11 @@ public final class Drainer {
         }
         draining = true;
         load.clear();
-        sleepingLeaders.clear();
+        queued.clear();
         for (Replica replica : groups.all()) {
             load.merge(replica.handle().leader().hostId(), 1, Integer::sum);
-            if (leads(replica) && !replica.sleep().isAwake()) {
-                sleepingLeaders.add(replica);
+            if (leads(replica)) {
+                queued.add(replica);
             }
         }
         waiters.add(new Waiter(timers.nowNs() + drain.timeoutNs(), drain.done()));
@@ -73,7 +75,7 @@ public final class Drainer {
     public void cancel() {
         draining = false;
         targets.clear();
-        sleepingLeaders.clear();
+        queued.clear();
         announce();
         answer(true);
     }
@@ -128,15 +130,25 @@ public final class Drainer {
         for (int i = 0; i < groups.count(); i++) {
             inFlight += groups.get(i).failure() == null && groups.get(i).raft().isTransferring() ? 1 : 0;
         }
-        for (int i = inFlight; i < MAX_TRANSFERS && !sleepingLeaders.isEmpty(); i++) {
-            groups.touchIfHere(sleepingLeaders.remove());
-        }
-        for (Replica leader : groups.leaders().all()) {
-            if (!leader.raft().isTransferring() && transfer(leader)) {
+        for (int i = inFlight; i < MAX_TRANSFERS && !queued.isEmpty(); i++) {
+            Replica leader = queued.remove();
+            groups.touchIfHere(leader);
+            if (leader.isActive() && leads(leader) && !leader.raft().isTransferring() && transfer(leader)) {
                 inFlight++;
             }
         }
-        return inFlight > 0 || !sleepingLeaders.isEmpty();
+        // Then those whose transfer has failed, and those that were elected since.
+        for (Replica leader : queued.isEmpty() ? groups.leaders().all() : List.<Replica>of()) {
+            if (leader.raft().isTransferring()) {
+                continue;
+            }
+            if (inFlight >= MAX_TRANSFERS) {
+                queued.add(leader);
+            } else if (transfer(leader)) {
+                inFlight++;
+            }
+        }
+        return inFlight > 0 || !queued.isEmpty();
     }
 
     private static boolean leads(Replica replica) {

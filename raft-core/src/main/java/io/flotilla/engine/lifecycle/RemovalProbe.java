@@ -4,8 +4,8 @@ import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Replica;
+import io.flotilla.replica.Scheduled.WorkList;
 import io.flotilla.spi.Transport;
-import java.util.TreeSet;
 
 /**
  * Detects that a replica was removed while it was offline. All members that it knows may have left too, so none would
@@ -13,38 +13,24 @@ import java.util.TreeSet;
  * knows of the removal reports it. Owned by the step worker.
  */
 public final class RemovalProbe {
-    private static final long PERIOD_NS = 5_000_000_000L;
-
     private final Transport transport;
     private final ActiveReplicas groups;
     private final Outbound outbound;
-    /** Groups without a leader at the last look. */
-    private TreeSet<Long> before = new TreeSet<>();
 
-    private long nextNs;
-
-    public RemovalProbe(Transport transport, ActiveReplicas groups, Outbound outbound, long nowNs) {
+    public RemovalProbe(Transport transport, ActiveReplicas groups, Outbound outbound) {
         this.transport = transport;
         this.groups = groups;
         this.outbound = outbound;
-        this.nextNs = nowNs + PERIOD_NS;
     }
 
-    /** Called about once a second. */
-    public void lookAround(long nowNs) {
-        if (nowNs - nextNs < 0) {
-            return;
+    /** Asks about a replica that had no leader at the previous call either. Call every few seconds. */
+    public void check(Replica replica) {
+        boolean leaderless = replica.raft().leaderId() == 0;
+        boolean changed = replica.setListed(WorkList.LEADERLESS, leaderless);
+        // A replica that takes turns with others in the election pacer is seldom awake at two checks in a row.
+        if (leaderless && (!changed || replica.sleep().triedElection)) {
+            ask(replica);
         }
-        nextNs = nowNs + PERIOD_NS;
-        TreeSet<Long> now = new TreeSet<>();
-        groups.forEachWithoutLeader(replica -> {
-            now.add(replica.key().groupId());
-            // A replica that takes turns with others in the election pacer is seldom awake at two looks in a row.
-            if (before.contains(replica.key().groupId()) || replica.sleep().triedElection) {
-                ask(replica);
-            }
-        });
-        before = now;
     }
 
     private void ask(Replica replica) {
@@ -60,7 +46,8 @@ public final class RemovalProbe {
     /** A host asks what became of its replica. */
     public void onOrphan(HostMessage.Orphan orphan, String fromHost) {
         Replica replica = groups.find(orphan.groupId(), orphan.groupUid());
-        if (replica != null && replica.failure() == null) {
+        // Any other question must not wake the replica: one that waits for its election would then ask too.
+        if (replica != null && replica.failure() == null && replica.raft().isRemoved(orphan.replicaId())) {
             groups.guarded(replica, (r, now) -> r.onOrphan(orphan.replicaId(), fromHost, now));
             groups.touch(replica);
         }

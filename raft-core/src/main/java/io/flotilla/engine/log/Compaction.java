@@ -4,6 +4,7 @@ import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
+import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +23,12 @@ public final class Compaction {
     /** On a full disk a sync fails every few seconds: after so long without, the next one is news. */
     private static final long NEWS_NS = TimeUnit.MINUTES.toNanos(1);
 
+    /** A group announces what all members have once it has had no request for this long. */
+    private static final long IDLE_NS = 1_000_000_000L;
+
+    /** Until then, it announces no smaller advance than this, which would cost more messages than it frees. */
+    private static final long MIN_ENTRIES = 64;
+
     private final ActiveReplicas groups;
     private final Timers timers;
     private final PeerIncarnations pins;
@@ -37,36 +44,57 @@ public final class Compaction {
         this.fullNs = timers.protocolNowNs() - NEWS_NS;
     }
 
-    /** Looks at every log. */
+    /** Compacts the logs of all awake replicas. */
     public void run() {
-        groups.leaders().recordStores(pins);
-        boolean newRound = syncs.isEmpty();
         for (int i = 0; i < groups.count(); i++) {
             Replica replica = groups.get(i);
-            if (replica.failure() != null || replica.isRecovering()) {
-                continue;
-            }
-            if (replica.keepsOwnState()) {
-                compact(replica, newRound);
-            } else if (replica.raft().role() == RoleKind.LEADER
-                    && replica.raft().matchedByAll() < replica.raft().lastIndex()) {
-                groups.input(replica, new LocalInput.MatchDue());
+            if (replica.failure() == null && !replica.isRecovering()) {
+                shareMatch(replica, 1);
+                compact(replica);
             }
         }
+        syncNext();
+    }
+
+    /** Does the part of one replica during its maintenance. */
+    public void maintain(Replica replica) {
+        if (replica.isRecovering()) {
+            return;
+        }
+        boolean due = groups.isCompactionDue();
+        if (due && replica.raft().role() == RoleKind.LEADER) {
+            groups.leaders().recordStores(replica, pins);
+        }
+        if (timers.protocolNowNs() - replica.sleep().sinceNs >= IDLE_NS) {
+            shareMatch(replica, 1);
+        } else if (due) {
+            shareMatch(replica, MIN_ENTRIES);
+        }
+        if (due) {
+            compact(replica);
+            syncNext();
+        }
+    }
+
+    /** Starts the next sync, unless one is in progress. Call about once a second, because a sync may hang. */
+    public void syncNext() {
         syncs.next(groups, timers.protocolNowNs());
     }
 
-    private void compact(Replica replica, boolean newRound) {
-        if (replica.raft().role() == RoleKind.LEADER) {
+    private void shareMatch(Replica replica, long minEntries) {
+        RaftNode raft = replica.raft();
+        if (raft.role() == RoleKind.LEADER && raft.lastIndex() - raft.matchedByAll() >= minEntries) {
             groups.input(replica, new LocalInput.MatchDue());
         }
-        if (newRound) {
+    }
+
+    private void compact(Replica replica) {
+        if (replica.keepsOwnState()) {
             syncs.add(replica);
-        }
-        groups.touch(replica);
-        long index = replica.compactable();
-        if (index >= replica.raft().firstIndex()) {
-            groups.input(replica, new LocalInput.Compact(index));
+            long index = replica.compactable();
+            if (index >= replica.raft().firstIndex()) {
+                groups.input(replica, new LocalInput.Compact(index));
+            }
         }
     }
 

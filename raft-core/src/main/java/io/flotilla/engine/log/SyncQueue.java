@@ -2,6 +2,7 @@ package io.flotilla.engine.log;
 
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.replica.Replica;
+import io.flotilla.replica.Scheduled.WorkList;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -18,13 +19,10 @@ final class SyncQueue {
     private @Nullable Replica underWay;
     private long sinceNs;
 
-    /** True while some wait for their turn. */
-    boolean isEmpty() {
-        return due.isEmpty();
-    }
-
     void add(Replica replica) {
-        due.add(replica);
+        if (replica.setListed(WorkList.SYNC, true)) {
+            due.add(replica);
+        }
     }
 
     /** The sync of a machine has ended, well or not. */
@@ -42,6 +40,7 @@ final class SyncQueue {
         }
         underWay = null;
         for (Replica replica = due.poll(); replica != null; replica = due.poll()) {
+            replica.setListed(WorkList.SYNC, false);
             if (groups.isHere(replica) && replica.failure() == null && replica.requestSync()) {
                 underWay = replica;
                 sinceNs = nowNs;

@@ -36,6 +36,8 @@ public final class PendingForwards {
     private final TreeMap<Long, Sent> sent = new TreeMap<>();
     private final int worker;
     private long next;
+    /** No request has an earlier deadline. */
+    private long earliestDeadlineNs = Long.MAX_VALUE;
 
     /** @param random where the names begin: a late answer to an earlier incarnation of this host must find no request of this one */
     public PendingForwards(int worker, long random) {
@@ -59,6 +61,7 @@ public final class PendingForwards {
     /** Notes a request; the id to send it under. */
     long add(String hostId, Request request) {
         long requestId = (next++ << WORKER_BITS) | worker;
+        earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
         sent.put(requestId, new Sent(hostId, request));
         return requestId;
     }
@@ -122,12 +125,18 @@ public final class PendingForwards {
 
     /** Takes the requests whose deadline has passed. */
     List<Request> takeLate(long nowNs) {
+        if (earliestDeadlineNs > nowNs) {
+            return List.of();
+        }
+        earliestDeadlineNs = Long.MAX_VALUE;
         List<Request> late = new ArrayList<>(0);
         for (Iterator<Sent> all = sent.values().iterator(); all.hasNext(); ) {
             Sent entry = all.next();
             if (entry.request.deadlineNs() - nowNs <= 0) {
                 late.add(entry.taken());
                 all.remove();
+            } else {
+                earliestDeadlineNs = Math.min(earliestDeadlineNs, entry.request.deadlineNs());
             }
         }
         return late;

@@ -25,6 +25,7 @@ import io.flotilla.raft.RaftNode;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.ForwardedProposal;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.PartRequest;
 import io.flotilla.request.Proposal;
@@ -304,11 +305,14 @@ public final class RequestForwarder {
         if (propose.payload().length > Limits.MAX_PAYLOAD_BYTES + headerLength) {
             proposal.completeExceptionally(
                     new FlotillaException.PayloadTooBig(propose.payload().length, Limits.MAX_PAYLOAD_BYTES));
-        } else if (proposal.chargeTo(handle.limit())) {
+        } else if (!proposal.chargeTo(handle.limit())) {
+            proposal.completeExceptionally(handle.busy());
+        } else if (groups.admission().isOpen()) {
             proposal.start(timers.nowNs());
             place.accept(proposal);
-        } else {
-            proposal.completeExceptionally(handle.busy());
+        } else if (!groups.admission().queue(new ForwardedProposal(proposal, handle.groupUid()))) {
+            proposal.release();
+            proposal.completeExceptionally(Inbox.full());
         }
     }
 

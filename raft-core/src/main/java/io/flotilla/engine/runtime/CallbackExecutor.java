@@ -3,8 +3,9 @@ package io.flotilla.engine.runtime;
 import io.flotilla.FlotillaException;
 import io.flotilla.replica.Completions;
 import io.flotilla.request.CallerFuture;
+import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,7 @@ public final class CallbackExecutor {
     private final Completions completions;
     private final ApplyPool applyPool;
     private final boolean applyWithStep;
-    private final ArrayList<Runnable> waiting = new ArrayList<>();
+    private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
     /** Why the worker has stopped; null while it runs. */
     private volatile @Nullable FlotillaException ended;
 
@@ -44,6 +45,15 @@ public final class CallbackExecutor {
         run(() -> request.future().completeExceptionally(cause));
     }
 
+    /** Fails a request that has not reached a replica, and releases its memory. */
+    public void refuse(Request request, FlotillaException cause) {
+        Proposal proposal = Proposal.of(request);
+        if (proposal != null) {
+            proposal.release();
+        }
+        fail(request, cause);
+    }
+
     /** Runs {@code work} on an apply thread. */
     public void runOnPool(Runnable work) {
         FlotillaException cause = ended;
@@ -58,8 +68,8 @@ public final class CallbackExecutor {
 
     /** Offers again what waits. */
     public void retry() {
-        if (!waiting.isEmpty()) {
-            waiting.removeIf(work -> applyPool.offer(work));
+        while (!waiting.isEmpty() && applyPool.offer(waiting.getFirst())) {
+            waiting.removeFirst();
         }
     }
 

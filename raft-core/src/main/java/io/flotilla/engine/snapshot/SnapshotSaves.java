@@ -15,6 +15,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SaveTask;
+import io.flotilla.replica.Scheduled.WorkList;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.WriteBatch;
@@ -63,7 +64,7 @@ public final class SnapshotSaves {
         if (saveThreads.take()) {
             return true;
         }
-        if (replica.listAsSaver(true)) {
+        if (replica.setListed(WorkList.SNAPSHOT, true)) {
             waiting.add(replica);
         }
         return false;
@@ -158,7 +159,7 @@ public final class SnapshotSaves {
     public void onRoom() {
         deleteNext();
         for (Replica replica = waiting.poll(); replica != null; replica = waiting.poll()) {
-            replica.listAsSaver(false);
+            replica.setListed(WorkList.SNAPSHOT, false);
             if (groups.isHere(replica) && replica.failure() == null) {
                 groups.touch(replica);
                 if (!replica.isBusy()) {

@@ -3,12 +3,12 @@ package io.flotilla.engine.worker;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.model.LocalInput;
+import io.flotilla.raft.Backlog;
 import io.flotilla.raft.ProtocolError;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SleepState;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -23,24 +23,47 @@ public final class ActiveReplicas {
         void on(Replica replica, long nowNs);
     }
 
+    /** An {@link Action} with an argument, which unlike a capturing lambda allocates nothing. */
+    @FunctionalInterface
+    public interface Input<T> {
+        void on(Replica replica, T argument, long nowNs);
+    }
+
+    /** So many replicas fit the processor's cache between their input and their action. */
+    private static final int CACHED_REPLICAS = 32;
+
+    /** With more awake replicas than this, each is maintained only as often as logs are compacted. */
+    private static final int CROWD = 1024;
+
     private final Timers timers;
+    private final Admission admission;
+    private final ReplicaTimers replicaTimers;
     private final Leaders leaders;
     private final Long2ObjectHashMap<Replica> byGroup = new Long2ObjectHashMap<>();
-    /** The replicas that are awake. Periodic work visits only these. */
+    /** The replicas that are awake. */
     private final ArrayList<Replica> replicas = new ArrayList<>();
 
     private SleepPolicy policy = SleepPolicy.NEVER;
-    /** Where callers wait; one that has none any more leaves at the next look at the deadlines. */
-    private final ArrayList<Replica> pending = new ArrayList<>();
-
     /** Those that were given something in this turn. */
     private final ArrayList<Replica> touched = new ArrayList<>();
 
     private @Nullable Replica lastFound;
+    private int sampleStart;
 
-    public ActiveReplicas(Timers timers) {
+    /** @param pacedRounds the paced heartbeat rounds per heartbeat interval */
+    public ActiveReplicas(Timers timers, Admission admission, int pacedRounds) {
         this.timers = timers;
-        this.leaders = new Leaders(this);
+        this.admission = admission;
+        this.replicaTimers = new ReplicaTimers(timers, this, admission);
+        this.leaders = new Leaders(this, timers, pacedRounds);
+    }
+
+    public Admission admission() {
+        return admission;
+    }
+
+    ReplicaTimers timers() {
+        return replicaTimers;
     }
 
     /** The replicas that lead. */
@@ -80,8 +103,6 @@ public final class ActiveReplicas {
             last.sleep().position = replica.sleep().position;
             replicas.set(last.sleep().position, last);
         }
-        leaders.forget(replica);
-        timers.disarm(replica);
     }
 
     /** Stops the timers and heartbeats of an awake replica until its next input. */
@@ -92,13 +113,13 @@ public final class ActiveReplicas {
         replica.shrink();
         replica.sleep().phase = phase;
         replica.sleep().sinceNs = timers.protocolNowNs();
+        replicaTimers.onInactive(replica);
     }
 
     /** Restarts the timers of a suspended replica. */
     public void resume(Replica replica) {
         long suspendedNs = timers.protocolNowNs() - replica.sleep().sinceNs;
         list(replica);
-        leaders.onLeadership(replica);
         input(replica, new LocalInput.Resume(suspendedNs));
     }
 
@@ -124,6 +145,7 @@ public final class ActiveReplicas {
             replica.sleep().phase = SleepState.Phase.AWAKE; // so that nothing resumes it
             policy.onGone(replica);
             replica.retire();
+            replicaTimers.onInactive(replica);
         }
         return replica;
     }
@@ -131,6 +153,16 @@ public final class ActiveReplicas {
     /** The number of awake replicas. */
     public int count() {
         return replicas.size();
+    }
+
+    /** The number of status periods between two maintenance calls for a replica. */
+    int maintenancePeriods() {
+        return replicas.size() > CROWD ? Timers.COMPACTION_PERIODS : 1;
+    }
+
+    /** Whether a maintenance call that happens now includes compaction. */
+    public boolean isCompactionDue() {
+        return replicas.size() > CROWD || timers.isCompactionPeriod();
     }
 
     /** The awake replica at {@code place}. */
@@ -163,7 +195,7 @@ public final class ActiveReplicas {
     /** Gives an input of the engine to a replica, which acts on it at the end of the turn. */
     public void input(Replica replica, LocalInput input) {
         if (replica.failure() == null) {
-            guarded(replica, (r, now) -> r.onInput(input, now));
+            guarded(replica, input, Replica::onInput);
             touch(replica);
         }
     }
@@ -189,15 +221,30 @@ public final class ActiveReplicas {
         return !touched.isEmpty();
     }
 
+    /** Calls {@link #act} early in a crowd, while the replicas that have had an input are still in the cache. */
+    public void actIfMany() {
+        if (touched.size() >= CACHED_REPLICAS && replicas.size() > CROWD) {
+            act();
+        }
+    }
+
     /** Those that were given something act on it. */
     public void act() {
         for (int i = 0; i < touched.size(); i++) {
             Replica replica = touched.get(i);
-            guarded(replica, Replica::act);
-            timers.arm(replica);
-            leaders.onActed(replica);
+            guarded(replica, replica, (r, same, now) -> r.act(now));
+            admission.onActed(replica);
+            reschedule(replica);
         }
         touched.clear();
+    }
+
+    /** Adapts the timer and the heartbeats of a replica to its state. One that is suspended does that when it wakes. */
+    public void reschedule(Replica replica) {
+        if (replica.sleep().isAwake()) {
+            replicaTimers.onChanged(replica);
+            leaders.onChanged(replica);
+        }
     }
 
     /** The log reader answered, perhaps for a replica that is gone meanwhile. */
@@ -216,11 +263,16 @@ public final class ActiveReplicas {
 
     /** Does something to one replica; a broken invariant or a bug fails that replica alone. */
     public void guarded(Replica replica, Action action) {
+        guarded(replica, action, (r, what, now) -> what.on(r, now));
+    }
+
+    /** The same with an argument. */
+    public <T> void guarded(Replica replica, T argument, Input<T> input) {
         if (!replica.sleep().isAwake()) {
             policy.wake(replica);
         }
         try {
-            action.on(replica, timers.protocolNowNs());
+            input.on(replica, argument, timers.protocolNowNs());
         } catch (ProtocolError
                 | IllegalStateException
                 | IllegalArgumentException
@@ -246,36 +298,12 @@ public final class ActiveReplicas {
 
     // ---- callers ----------------------------------------------------------------------------------------------------
 
-    /** A caller waits at the replica. */
-    public void onPending(Replica replica) {
-        if (replica.listAsPending(true)) {
-            pending.add(replica);
+    /** A caller waits at the replica until {@code deadlineNs} at the latest. */
+    public void onPending(Replica replica, long deadlineNs) {
+        if (deadlineNs < replica.callersDueNs) {
+            replica.callersDueNs = deadlineNs;
+            replicaTimers.arm(replica);
         }
-    }
-
-    /** True if some caller waits at a replica. */
-    boolean anyPending() {
-        return !pending.isEmpty();
-    }
-
-    /** Looks at what callers wait for. */
-    public void checkDeadlines(long nowNs) {
-        for (int i = 0; i < pending.size(); i++) {
-            Replica replica = pending.get(i);
-            if (replica.isOnSchedule(nowNs, timers.protocolNowNs())) {
-                continue;
-            }
-            if (!replica.sleep().isAwake()) {
-                replica.checkDeadlines(nowNs, timers.protocolNowNs()); // only callers of ready() wait here
-                continue;
-            }
-            // Also of one that was stopped: its last work may hang, and callers wait for that.
-            guarded(replica, (r, protocolNowNs) -> r.checkDeadlines(nowNs, protocolNowNs));
-            if (isHere(replica)) {
-                touch(replica);
-            }
-        }
-        pending.removeIf(replica -> !replica.hasPending() && replica.listAsPending(false));
     }
 
     /** Tells every caller that waits at a replica. */
@@ -285,35 +313,23 @@ public final class ActiveReplicas {
         }
     }
 
-    // ---- how they stand ---------------------------------------------------------------------------------------------
-
-    void publishStatus(long nowNs) {
-        for (int i = 0; i < replicas.size(); i++) {
-            replicas.get(i).publishStatus(nowNs);
-        }
-    }
-
-    /** Replicas that take part and know no leader. */
-    public void forEachWithoutLeader(Consumer<Replica> action) {
-        for (int i = 0; i < replicas.size(); i++) {
-            Replica replica = replicas.get(i);
-            if (replica.failure() == null && replica.raft().leaderId() == 0) {
-                action.accept(replica);
-            }
-        }
-    }
-
-    /** Tells what waits in the groups. */
-    public void tell(Gauges load) {
-        for (int i = 0; i < replicas.size(); i++) {
+    /** Adds the pending work of the awake replicas. In a crowd, it is estimated from a sample of bounded size. */
+    public void tell(Gauges gauges) {
+        int stride = 1 + (replicas.size() - 1) / CROWD;
+        Backlog load = (name, amount) -> gauges.add(name, stride * amount);
+        for (int i = Math.floorMod(sampleStart++, stride); i < replicas.size(); i += stride) {
             Replica replica = replicas.get(i);
             if (replica.failure() == null) {
-                load.add("groups_with_callers", replica.hasPending() ? 1 : 0);
-                load.add("reads_waiting", replica.waitingReads());
+                load.add("groups_with_callers", replica.callers().isEmpty() ? 0 : 1);
+                load.add("reads_waiting", replica.callers().waitingReads());
                 load.add("proposal_bytes", replica.handle().uncommittedBytes());
                 replica.raft().tell(load);
             }
         }
-        load.add("timers_left_over", Math.max(0, timers.count() - replicas.size()));
+    }
+
+    /** The timers that belong to no replica here. */
+    public int timersLeftOver() {
+        return Math.max(0, replicaTimers.count() - byGroup.size());
     }
 }

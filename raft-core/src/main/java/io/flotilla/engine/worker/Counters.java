@@ -14,6 +14,8 @@ public final class Counters implements RaftObserver {
     private final AtomicLong logBytes = new AtomicLong();
     private final AtomicLong writeBatches = new AtomicLong();
     private final AtomicLong snapshots = new AtomicLong();
+    private final AtomicLong steps = new AtomicLong();
+    private final AtomicLong messages = new AtomicLong();
     private volatile int suspended;
     private final Gauges load = new Gauges();
 
@@ -60,6 +62,16 @@ public final class Counters implements RaftObserver {
         logBytes.lazySet(logBytes.get() + bytes);
     }
 
+    @Override
+    public void onStep() {
+        increment(steps);
+    }
+
+    /** Sets the number of messages that the worker has sent, of any kind. */
+    public void setMessages(long count) {
+        messages.lazySet(count);
+    }
+
     public void onWriteBatch() {
         increment(writeBatches);
     }
@@ -101,6 +113,8 @@ public final class Counters implements RaftObserver {
         totals.merge("leader_changes", leaderChanges(), Long::sum);
         totals.merge("inputs_ignored", ignored(), Long::sum);
         totals.merge("write_batches", writeBatches(), Long::sum);
+        totals.merge("protocol_steps", steps.get(), Long::sum);
+        totals.merge("messages_sent", messages.get(), Long::sum);
         totals.merge("snapshots", snapshots(), Long::sum);
         totals.merge("replicas_asleep", (long) suspended, Long::sum);
     }

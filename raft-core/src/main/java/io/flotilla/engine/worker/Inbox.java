@@ -1,8 +1,12 @@
 package io.flotilla.engine.worker;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.GroupCallCodec;
 import io.flotilla.engine.runtime.AgentHandle;
 import io.flotilla.replica.MemoryBudget;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import java.util.List;
 import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
@@ -31,6 +35,9 @@ public final class Inbox {
     private final ManyToOneConcurrentArrayQueue<Request> requests =
             new ManyToOneConcurrentArrayQueue<>(REQUEST_CAPACITY);
 
+    /** Proposals and reads are refused while this many requests wait. */
+    private volatile int loadLimit = Integer.MAX_VALUE;
+
     private volatile AgentHandle worker = AgentHandle.NONE;
     /** Why requests are answered no more; null while they are. */
     private volatile @Nullable FlotillaException ended;
@@ -49,7 +56,8 @@ public final class Inbox {
 
     /** Adds a request, which is answered in any case; false, and it is not, if too many wait. */
     public boolean offer(Request request) {
-        if (!requests.offer(request)) {
+        int limit = loadLimit;
+        if ((limit != Integer.MAX_VALUE && isLoad(request) && requests.size() >= limit) || !requests.offer(request)) {
             return false;
         }
         worker.wake(); // a full fence: the worker's last look finds the request, or this finds that it was the last
@@ -58,6 +66,22 @@ public final class Inbox {
             refuseRequests(cause);
         }
         return true;
+    }
+
+    /** The error for a request that {@link #offer(Request)} has refused. */
+    public static FlotillaException full() {
+        return new FlotillaException.Busy("the request queue of the group's step worker is full; back off");
+    }
+
+    /** Administrative calls are not refused for overload: they may be what ends it. */
+    private static boolean isLoad(Request request) {
+        Proposal proposal = Proposal.of(request);
+        if (proposal == null) {
+            return request instanceof ReadRequest;
+        }
+        return proposal.kind() == GroupCall.KIND
+                ? GroupCallCodec.isQuery(proposal.payload())
+                : proposal.kind() != GroupCall.HOST_KIND;
     }
 
     /** Adds an order of the host, which is answered in any case. */
@@ -108,6 +132,13 @@ public final class Inbox {
 
     public @Nullable Request takeRequest() {
         return requests.poll();
+    }
+
+    /** Refuses proposals and reads while {@code limit} requests wait; {@code Integer.MAX_VALUE} for no such limit. */
+    void limitLoad(int limit) {
+        if (loadLimit != limit) {
+            loadLimit = limit;
+        }
     }
 
     /** Length of the frames that wait. */

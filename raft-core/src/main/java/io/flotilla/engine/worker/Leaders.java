@@ -4,7 +4,10 @@ import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.raft.Support.Heartbeats;
 import io.flotilla.replica.Replica;
+import io.flotilla.replica.Scheduled.WorkList;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -24,87 +27,72 @@ public final class Leaders {
     private static final long RESIGN_NS = 7_000_000_000L;
 
     private final ActiveReplicas groups;
-    private final ArrayList<Replica> leaders = new ArrayList<>();
-    /** Those with a commit index to tell. */
-    private final ArrayList<Replica> lagging = new ArrayList<>();
+    private final Timers timers;
+    private final int pacedRounds;
 
-    Leaders(ActiveReplicas groups) {
+    // Leaders that no longer need these heartbeats are dropped when their turn comes.
+    private final ArrayDeque<Replica> regular = new ArrayDeque<>();
+    private final ArrayDeque<Replica> paced = new ArrayDeque<>();
+
+    private boolean crowded;
+
+    Leaders(ActiveReplicas groups, Timers timers, int pacedRounds) {
         this.groups = groups;
+        this.timers = timers;
+        this.pacedRounds = pacedRounds;
     }
 
-    boolean isEmpty() {
-        return leaders.isEmpty();
+    boolean needHeartbeats() {
+        return !regular.isEmpty() || !paced.isEmpty();
     }
 
-    /** A replica has begun or ceased to lead. */
-    public void onLeadership(Replica replica) {
-        if (replica.failure() != null) {
-            groups.policy().onGone(replica);
-        }
-        boolean leads = replica.failure() == null && replica.raft().role() == RoleKind.LEADER;
-        if (replica.listAsLeader(leads)) {
-            if (leads) {
-                leaders.add(replica);
-            } else {
-                leaders.remove(replica);
-            }
+    /** Queues a replica for the heartbeats that it needs now. */
+    void onChanged(Replica replica) {
+        Heartbeats needed = neededBy(replica);
+        if (needed == Heartbeats.REGULAR && replica.setListed(WorkList.REGULAR_HEARTBEATS, true)) {
+            regular.add(replica);
+        } else if (needed == Heartbeats.PACED && replica.setListed(WorkList.PACED_HEARTBEATS, true)) {
+            paced.add(replica);
         }
     }
 
-    /** The replica is no longer here. */
-    void forget(Replica replica) {
-        if (replica.listAsLeader(false)) {
-            leaders.remove(replica);
-        }
-        if (replica.listAsLagging(false)) {
-            lagging.remove(replica);
-        }
+    private static Heartbeats neededBy(Replica replica) {
+        return replica.isActive() && replica.sleep().isAwake() ? replica.raft().heartbeats() : Heartbeats.NONE;
     }
 
-    /**
-     * They speak; those with nothing to say but that they are there, about three times in an election timeout, so that
-     * idle groups cost a third. Nothing is decided by how often a leader is heard, only by its silence for a whole timeout.
-     */
-    void beat(long now, long periodNs) {
-        for (Replica leader : all()) {
-            if (!leader.isResting(now)) {
+    /** Sends the heartbeats of one interval. Paced rounds go round robin, so their cost does not grow with the groups. */
+    void beat() {
+        // Many leaders that need heartbeats mean a mass election or many older hosts. More heartbeats would only queue.
+        crowded = regular.size() > pacedRounds;
+        beat(regular, WorkList.REGULAR_HEARTBEATS, Heartbeats.REGULAR, Integer.MAX_VALUE);
+        beat(paced, WorkList.PACED_HEARTBEATS, Heartbeats.PACED, pacedRounds);
+    }
+
+    private void beat(ArrayDeque<Replica> queue, WorkList list, Heartbeats kind, int maxRounds) {
+        int rounds = 0;
+        for (int left = queue.size(); left > 0 && rounds < maxRounds; left--) {
+            Replica leader = queue.remove();
+            leader.setListed(list, false);
+            if (neededBy(leader) == kind && !leader.isResting(timers.nowNs(), crowded)) {
+                rounds++;
                 groups.input(leader, HEARTBEAT_DUE);
-                leader.rest(now + leader.electionTimeoutNs() / 3 - periodNs);
+                // Only a whole timeout of silence starts an election, so an idle leader sends three rounds in that
+                // time.
+                leader.rest(timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs());
                 groups.policy().onHeartbeat(leader);
+            } else {
+                onChanged(leader);
             }
         }
     }
 
-    /** The turn of a replica is over: if it leads and some member does not know the commit index, that is told in time. */
-    void onActed(Replica replica) {
-        if (replica.raft().wantsCommitDue() && replica.listAsLagging(true)) {
-            lagging.add(replica);
-        }
-    }
-
-    boolean anyCommitLagging() {
-        return !lagging.isEmpty();
-    }
-
-    /** They tell members the commit index that rode on nothing; how many do. */
-    int tellCommit() {
-        int count = lagging.size();
-        for (int i = 0; i < count; i++) {
-            Replica leader = lagging.get(i);
-            leader.listAsLagging(false);
-            if (leader.raft().wantsCommitDue()) {
-                groups.input(leader, new LocalInput.CommitDue());
-            }
-        }
-        lagging.clear();
-        return count;
-    }
-
+    /** Messages to a host may have been lost. */
     public void onUnreachable(String hostId) {
-        for (int i = 0; i < leaders.size(); i++) {
-            Replica leader = leaders.get(i);
+        for (Replica leader : all()) {
             long member = leader.memberOn(hostId);
-            if (member != 0 && leader.raft().isStreamingTo(member)) {
+            if (member != 0
+                    && leader.raft().isStreamingTo(member)
+                    && !leader.raft().isUpToDate(member)) {
                 groups.input(leader, new LocalInput.Unreachable(member));
             }
         }
@@ -112,17 +100,27 @@ public final class Leaders {
 
     /** Lets leaders record the store incarnation of new members, which are not invited before that. */
     public void recordStores(PeerIncarnations peers) {
-        for (Replica leader : new ArrayList<>(leaders)) {
-            Membership membership = leader.raft().membership();
-            if (membership.isChanging() || !membership.learners().isEmpty()) {
-                groups.input(leader, new LocalInput.StoresMet(peers.storesFor(leader.raft(), membership)));
-            }
+        all().forEach(leader -> recordStores(leader, peers));
+    }
+
+    /** The same for one leader. */
+    public void recordStores(Replica leader, PeerIncarnations peers) {
+        Membership membership = leader.raft().membership();
+        if (membership.isChanging() || !membership.learners().isEmpty()) {
+            groups.input(leader, new LocalInput.StoresMet(peers.storesFor(leader.raft(), membership)));
         }
     }
 
-    /** A copy of the list of replicas that lead. */
+    /** The awake replicas that lead. Looks at every awake replica. */
     public List<Replica> all() {
-        return new ArrayList<>(leaders);
+        List<Replica> leaders = new ArrayList<>();
+        for (int i = 0; i < groups.count(); i++) {
+            Replica replica = groups.get(i);
+            if (replica.failure() == null && replica.raft().role() == RoleKind.LEADER) {
+                leaders.add(replica);
+            }
+        }
+        return leaders;
     }
 
     /**
@@ -136,7 +134,7 @@ public final class Leaders {
                     "the log store has stalled for {} ms; transferring leadership to other hosts",
                     TimeUnit.NANOSECONDS.toMillis(silentNs));
         }
-        for (Replica leader : new ArrayList<>(leaders)) {
+        for (Replica leader : all()) {
             // A voter that has restarted cannot be heard before the stalled store has recorded that.
             if (silentNs > RESIGN_NS + 2 * leader.electionTimeoutNs()
                     && (successor(leader, now) != 0
@@ -150,7 +148,7 @@ public final class Leaders {
     /** Those with a successor that is there give their leadership to it; true if any does. */
     private boolean handOver(long now) {
         boolean underWay = false;
-        for (Replica leader : new ArrayList<>(leaders)) {
+        for (Replica leader : all()) {
             long successor = successor(leader, now);
             if (successor != 0) {
                 underWay = true;

@@ -30,6 +30,9 @@ public final class Outbound {
         final FrameWriter responses = new FrameWriter();
         final FrameWriter host = new FrameWriter();
 
+        /** The last frame was dropped, which has been reported. */
+        boolean isDropping;
+
         Lane(String hostId) {
             this.hostId = hostId;
             data.begin(FrameType.MESSAGES);
@@ -48,6 +51,7 @@ public final class Outbound {
     /** Requests that were dropped this turn. */
     private final LongArrayList unsent = new LongArrayList();
 
+    private long messages;
     private boolean flushWanted;
 
     /** The thread in whose turn something may be written; null from the flush to the next turn. A thread that races here finds another than itself. */
@@ -83,7 +87,7 @@ public final class Outbound {
             finishRequests(lane);
             lane.requests.add(request);
         }
-        if (!(request instanceof HostRequest.Sleep)) { // its id is not that of a forwarded request
+        if (!(request instanceof HostRequest.Sleep || request instanceof HostRequest.Echo)) { // not forwarded requests
             lane.requestIds.addLong(request.requestId());
         }
     }
@@ -121,7 +125,7 @@ public final class Outbound {
         }
     }
 
-    /** Hosts for which something was dropped, until {@link #forgetDropped}. */
+    /** Hosts whose frames have begun to be dropped, until {@link #forgetDropped}. A host that stays down is listed once. */
     public List<String> dropped() {
         return dropped;
     }
@@ -154,14 +158,21 @@ public final class Outbound {
         writer.begin(writer.type());
         if (sent) {
             flushWanted = true;
-        } else if (!dropped.contains(lane.hostId)) {
+        } else if (!lane.isDropping && !dropped.contains(lane.hostId)) {
             dropped.add(lane.hostId);
         }
+        lane.isDropping = !sent;
         return sent;
     }
 
-    /** Hosts are few: a scan beats a map. */
+    /** The number of messages that were passed to {@code send}. */
+    public long messages() {
+        return messages;
+    }
+
+    /** Returns the lane for one more message. Hosts are few: a scan beats a map. */
     private Lane lane(String hostId) {
+        messages++;
         for (int i = 0; i < lanes.size(); i++) {
             if (lanes.get(i).hostId.equals(hostId)) {
                 return lanes.get(i);

@@ -18,6 +18,9 @@ public interface SleepPolicy {
     /** A replica has become active. */
     default void onStarted(Replica replica) {}
 
+    /** A supporting member has not answered a leader for a while. */
+    default void onUnanswered(Replica leader) {}
+
     /** A leader is about to send heartbeats. */
     default void onHeartbeat(Replica leader) {}
 

@@ -1,50 +1,44 @@
 package io.flotilla.engine.worker;
 
 import io.flotilla.config.EngineConfig;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
 import io.flotilla.replica.Replica;
-import io.flotilla.replica.TimerWheel;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A timer wheel for replica deadlines, and a few periodic tasks that the replicas share. Owned by the step worker.
+ * The clocks of a step worker, and its periodic tasks. None of those visits every replica: each replica has its own timer
+ * in {@link ReplicaTimers}. Owned by the step worker.
  *
- * <p>A replica has at most one timer. Every heartbeat postpones its deadline, so the timer is not moved each time, but
- * rechecks the deadline when it fires.
- *
- * <p>Protocol time stops while the worker is stalled. If an iteration runs more than {@link #STALL_NS} late, all
- * election deadlines are postponed by the delay, so that a process pause does not start an election.
+ * <p>Protocol time stops while the worker is stalled. If an iteration runs more than {@link #STALL_NS} late, all election
+ * deadlines are postponed by the delay, so that a process pause does not start an election.
  */
 public final class Timers {
-    private static final long WHEEL_TICK_NS = TimerWheel.TICK_NS;
+    /** The interval of the gauges, and of the status of a replica that has work. */
+    static final long STATUS_PERIOD_NS = 1_000_000_000L;
 
-    /** Deadlines that are so many beats away are looked at in the turn of a beat. */
-    private static final int FAR_BEATS = 2;
-
-    /** The commit index that rode on nothing is told after this long. */
-    private static final long COMMIT_PERIOD_NS = 10_000_000L;
-    /** How exactly callers' deadlines are kept. */
+    /** The interval of the checks on requests that wait outside a replica. */
     private static final long DEADLINE_PERIOD_NS = 20_000_000L;
 
     /** A store that owes an answer for so long costs the host its leaderships. Longer than a disk that is merely slow. */
-    private static final long STORE_PATIENCE_NS = 5_000_000_000L;
+    private static final long STORE_TIMEOUT_NS = 5_000_000_000L;
 
-    private static final long STATUS_PERIOD_NS = 1_000_000_000L;
-    /** Between looks at what on-disk machines have made durable, and logs can forget. */
-    private static final long COMPACTION_PERIOD_NS = 5_000_000_000L;
-    /** So much saved since the last look means that logs have grown: look at once. Bounds what a busy store holds, and lets it use its pages again while they are warm. */
+    /** One status period in this many also syncs state machines and compacts logs. */
+    static final int COMPACTION_PERIODS = 5;
+
+    /** Logs are compacted early after so many bytes. That bounds a busy store, and reuses its pages while they are cached. */
     private static final long COMPACTION_BYTES = 64L << 20;
-    /** Looks triggered by bytes are this far apart at least. */
+
+    /** The least time between two early compactions. */
     private static final long COMPACTION_PAUSE_NS = 50_000_000L;
 
     private static final long STALL_NS = 100_000_000L;
 
+    /** The longest that protocol timers wait for queued frames. */
+    private static final long MAX_BACKLOG_NS = 2_000_000_000L;
+
     /** The periodic work of a step worker. */
     public interface Tasks {
-        /** Fails requests whose deadline has passed. */
+        /** Retries or fails the requests that wait outside a replica. */
         void checkDeadlines();
 
         /** Looks for stuck user code and publishes gauges, about once a second. */
@@ -56,48 +50,47 @@ public final class Timers {
         /** Whether the messages of a host are dropped until the log store has recorded its restart. */
         boolean awaitsStore(String hostId);
 
-        /** Compacts logs. */
+        /** Compacts all logs, because much has been written. */
         void compact();
 
         /** Called once per heartbeat interval. */
-        default void beat(boolean storeStalled) {}
+        void beat(boolean storeStalled);
+
+        /**
+         * Refreshes the status of an awake replica, compacts its log, and may let it sleep.
+         *
+         * @return the protocol time of its next maintenance unless it acts; a past time for the usual interval
+         */
+        long maintain(Replica replica);
     }
 
     private final long heartbeatPeriodNs;
-    private final TimerWheel wheel;
-    private final List<Replica> fired = new ArrayList<>();
-
-    /** Timers that are not at a beat: the wheel is looked at in every tick while there are any. */
-    private int nearTimers;
-
-    private final long firstBeatNs;
+    private final long startNs;
     private long nowNs;
     private long protocolNowNs;
     private long lostNs;
     private long lastTurnEndNs;
     private long plannedNs;
     private long heartbeatAtNs;
-    private long commitAtNs;
     private long deadlinesAtNs;
     private long statusAtNs;
-    private long wheelAtNs;
-    private long compactionAtNs;
+    private long compactedAtNs;
     private long savedBytes;
+    /** When the worker last left no frame in its inbox. */
+    private long drainedNs;
 
     public Timers(EngineConfig config, long nowNs) {
         heartbeatPeriodNs = TimeUnit.MILLISECONDS.toNanos(config.heartbeatIntervalMs());
-        wheel = new TimerWheel(nowNs);
         this.nowNs = nowNs;
+        startNs = nowNs;
         protocolNowNs = nowNs;
         lastTurnEndNs = nowNs;
         plannedNs = nowNs;
-        firstBeatNs = nowNs;
         heartbeatAtNs = nowNs;
-        commitAtNs = nowNs;
         deadlinesAtNs = nowNs;
         statusAtNs = nowNs;
-        wheelAtNs = nowNs;
-        compactionAtNs = nowNs + COMPACTION_PERIOD_NS;
+        compactedAtNs = nowNs;
+        drainedNs = nowNs;
     }
 
     /** When the turn began; what callers' deadlines are compared with. */
@@ -110,8 +103,28 @@ public final class Timers {
         return protocolNowNs;
     }
 
+    /** When a protocol time is reached unless the worker stalls again. Keeps {@code Long.MAX_VALUE}. */
+    public long toClockNs(long protocolNs) {
+        return protocolNs == Long.MAX_VALUE ? protocolNs : protocolNs + lostNs;
+    }
+
     public long heartbeatPeriodNs() {
         return heartbeatPeriodNs;
+    }
+
+    /** Whether the maintenance of the current status period includes compaction. */
+    boolean isCompactionPeriod() {
+        return (statusAtNs - startNs) / STATUS_PERIOD_NS % COMPACTION_PERIODS == 0;
+    }
+
+    /** The worker has read all frames that had arrived. */
+    public void onDrained() {
+        drainedNs = nowNs;
+    }
+
+    /** By how much protocol timers are postponed, because the message that they wait for may be in the inbox. */
+    long backlogNs() {
+        return Math.min(nowNs - drainedNs, MAX_BACKLOG_NS);
     }
 
     /** A write is on its way to the store. */
@@ -136,104 +149,43 @@ public final class Timers {
         plannedNs = nowNs;
     }
 
-    /** Fires what is due; how much that was. */
+    /** Runs what is due. Returns the number of replica timers that fired. */
     public int run(Tasks worker, ActiveReplicas groups) {
-        long now = protocolNowNs;
-        int work = 0;
-        if (now - heartbeatAtNs >= 0) {
-            heartbeatAtNs = beatBefore(now) + heartbeatPeriodNs;
-            worker.beat(worker.storeSilentNs() > STORE_PATIENCE_NS);
-            groups.leaders().beat(now, heartbeatPeriodNs);
+        if (nowNs - heartbeatAtNs >= 0) {
+            heartbeatAtNs = beatBefore(nowNs) + heartbeatPeriodNs;
+            worker.beat(worker.storeSilentNs() > STORE_TIMEOUT_NS);
+            groups.leaders().beat();
         }
-        if (now - commitAtNs >= 0) {
-            commitAtNs = now + COMMIT_PERIOD_NS;
-            work += groups.leaders().tellCommit();
-        }
-        if (now - deadlinesAtNs >= 0) {
-            deadlinesAtNs = now + DEADLINE_PERIOD_NS;
+        if (nowNs - deadlinesAtNs >= 0) {
+            deadlinesAtNs = nowNs + DEADLINE_PERIOD_NS;
             worker.checkDeadlines();
         }
-        if (now - statusAtNs >= 0) {
-            statusAtNs = now + STATUS_PERIOD_NS;
-            groups.publishStatus(now);
+        int fired = groups.timers().run(worker);
+        if (nowNs - statusAtNs >= 0) {
+            savedBytes = isCompactionPeriod() ? 0 : savedBytes;
+            statusAtNs = statusAfter(nowNs);
             worker.lookAround();
             long silentNs = worker.storeSilentNs();
-            if (silentNs > STORE_PATIENCE_NS) {
-                groups.leaders().leaveForStore(silentNs, now, worker::awaitsStore);
+            if (silentNs > STORE_TIMEOUT_NS) {
+                groups.leaders().leaveForStore(silentNs, protocolNowNs, worker::awaitsStore);
             }
         }
-        if (now - compactionAtNs >= 0
-                || (savedBytes >= COMPACTION_BYTES
-                        && now - compactionAtNs + COMPACTION_PERIOD_NS >= COMPACTION_PAUSE_NS)) {
-            compactionAtNs = now + COMPACTION_PERIOD_NS;
+        if (savedBytes >= COMPACTION_BYTES && nowNs - compactedAtNs >= COMPACTION_PAUSE_NS) {
+            compactedAtNs = nowNs;
             savedBytes = 0;
             worker.compact();
         }
-        if (now - wheelAtNs >= 0) {
-            wheel.expire(now, owner -> fire((Replica) owner));
-            work += fired.size();
-            tick(groups);
-            wheelAtNs = nearTimers > 0 ? now + WHEEL_TICK_NS : heartbeatAtNs;
-        }
-        return work;
+        return fired;
     }
 
-    /** Timers of replicas; each has one at most. */
-    int count() {
-        return wheel.count();
+    /** The last heartbeat interval that begins at or before {@code timeNs}. */
+    long beatBefore(long timeNs) {
+        return timeNs - Math.floorMod(timeNs - startNs, heartbeatPeriodNs);
     }
 
-    private void fire(Replica replica) {
-        disarm(replica);
-        fired.add(replica);
-    }
-
-    /** Runs outside the wheel's poll, because parking a replica arms and cancels timers. */
-    private void tick(ActiveReplicas groups) {
-        for (int i = 0; i < fired.size(); i++) {
-            Replica replica = fired.get(i);
-            if (!replica.raft().suspension().isElectionDue(protocolNowNs)
-                    || groups.policy().admitElection(replica)) {
-                groups.input(replica, new LocalInput.Tick());
-            }
-        }
-        fired.clear();
-    }
-
-    /**
-     * Sees to it that the replica is ticked no later than its protocol wants, but for one tick of the wheel. A deadline far away is looked
-     * at before it, in the turn of a beat: with leaders that speak it has moved on until then, and the worker of idle groups sleeps between beats.
-     */
-    void arm(Replica replica) {
-        long deadline = replica.failure() == null ? replica.raft().nextDeadlineNs() : Long.MAX_VALUE;
-        boolean armed = replica.timerDeadlineNs() != Long.MAX_VALUE;
-        if (deadline == Long.MAX_VALUE || (armed && deadline - replica.timerDeadlineNs() >= 0)) {
-            return;
-        }
-        disarm(replica);
-        boolean far = deadline - protocolNowNs > FAR_BEATS * heartbeatPeriodNs;
-        long at = far ? beatBefore(deadline) - WHEEL_TICK_NS : deadline;
-        wheel.add(replica, at);
-        if (!isAtBeat(at)) {
-            nearTimers++;
-            wheelAtNs = Math.min(wheelAtNs, protocolNowNs + WHEEL_TICK_NS);
-        }
-    }
-
-    void disarm(Replica replica) {
-        if (replica.timerDeadlineNs() != Long.MAX_VALUE) {
-            nearTimers -= isAtBeat(replica.timerDeadlineNs()) ? 0 : 1;
-            wheel.remove(replica);
-        }
-    }
-
-    private long beatBefore(long timeNs) {
-        return timeNs - Math.floorMod(timeNs - firstBeatNs, heartbeatPeriodNs);
-    }
-
-    /** True for a timer whose tick of the wheel has just ended at a beat. */
-    private boolean isAtBeat(long timeNs) {
-        return Math.floorMod(timeNs + WHEEL_TICK_NS - firstBeatNs, heartbeatPeriodNs) == 0;
+    /** The end of the status period that contains {@code timeNs}. */
+    long statusAfter(long timeNs) {
+        return timeNs - Math.floorMod(timeNs - startNs, STATUS_PERIOD_NS) + STATUS_PERIOD_NS;
     }
 
     /** When the worker must run again by itself. Asked once, at the end of a turn that found nothing to do. */
@@ -241,22 +193,16 @@ public final class Timers {
         long next = beatFromNs == Long.MAX_VALUE
                 ? beatFromNs
                 : Math.max(heartbeatAtNs, beatBefore(beatFromNs + heartbeatPeriodNs - 1));
-        if (!groups.leaders().isEmpty()) {
+        if (groups.leaders().needHeartbeats()) {
             next = Math.min(next, heartbeatAtNs);
-            if (groups.leaders().anyCommitLagging()) {
-                next = Math.min(next, commitAtNs);
-            }
         }
-        if (callersWait || groups.anyPending()) {
+        if (callersWait) {
             next = Math.min(next, deadlinesAtNs);
         }
         if (groups.count() + groups.suspended() > 0 || loaded) {
             next = Math.min(next, statusAtNs);
         }
-        if (wheel.count() > 0) {
-            next = Math.min(next, wheelAtNs);
-        }
-        plannedNs = next == Long.MAX_VALUE ? next : next + lostNs;
+        plannedNs = Math.min(next, groups.timers().nextDueNs());
         return plannedNs;
     }
 }

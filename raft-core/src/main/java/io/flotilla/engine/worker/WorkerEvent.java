@@ -88,6 +88,9 @@ public sealed interface WorkerEvent {
     /** A step worker of another host is alive. */
     record Pulsed(HostMessage.Pulse pulse, String fromHost) implements WorkerEvent {}
 
+    /** A replica on another host offers, accepts or withdraws support. */
+    record Supported(HostMessage.Support support, String fromHost) implements WorkerEvent {}
+
     /** A host asks whether its store counts as an initial member. */
     record MemberQueried(HostMessage.InitialMemberQuery query, String fromHost) implements WorkerEvent {}
 

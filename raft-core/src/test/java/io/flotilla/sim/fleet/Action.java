@@ -39,6 +39,9 @@ enum Action {
     FAIL_OPEN,
     DECLINE,
     CUT_LINK,
+    CUT_ONE_WAY,
+    LOSE_FRAMES,
+    HANG_WORKER,
     ISOLATE,
     HOLD_DATA;
 

@@ -83,6 +83,27 @@ final class Faults {
         }
     }
 
+    /** Frames from one host to another vanish, for a while all or some of them, and the connection stays open. */
+    void loseFrames(FleetHost from, FleetHost to, long ms) {
+        if (from != to) {
+            long percent = cluster.numbers.pick(5, 30, 100);
+            cluster.log("lose " + percent + " % of the frames from " + from + " to " + to + " for " + ms + " ms");
+            cluster.reach("frames lost");
+            if (percent == 100) {
+                cluster.link(from, to).blackHole(cluster.deadlineNs(ms));
+            } else {
+                cluster.link(from, to).lose(percent, cluster.deadlineNs(ms));
+            }
+        }
+    }
+
+    void cutOneWay(FleetHost from, FleetHost to, long ms) {
+        if (from != to) {
+            cluster.log("cut " + from + ">" + to + " for " + ms + " ms");
+            cluster.link(from, to).cut(cluster.deadlineNs(ms));
+        }
+    }
+
     void isolate(FleetHost host, long ms) {
         cluster.hosts.forEach(other -> cut(host, other, ms));
     }

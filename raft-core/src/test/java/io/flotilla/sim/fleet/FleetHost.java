@@ -41,6 +41,8 @@ final class FleetHost {
     private boolean closing;
     private long stalledUntilMs;
     private long fullUntilMs;
+    /** The role of the step worker that hangs; empty for none. */
+    private String hangingWorker = "";
 
     FleetHost(Cluster cluster, int number) {
         this.cluster = cluster;
@@ -85,7 +87,10 @@ final class FleetHost {
     /** Opens the host unless it is open, and starts its replicas after the delay. */
     void open(long startDelayMs) {
         if (node == null) {
-            cluster.log("open " + id + ", replicas start after " + startDelayMs + " ms");
+            boolean older = cluster.numbers.chance(cluster.settings.olderPercent());
+            cluster.log("open " + id + (older ? " without support" : "") + ", replicas start after " + startDelayMs
+                    + " ms");
+            cluster.stage.setOlderLiveness(id, older);
             node = cluster.stage.start(id);
             maintainAfter(startDelayMs, process);
         }
@@ -138,6 +143,7 @@ final class FleetHost {
         NodeHost running = runningNode();
         cluster.log("close " + id);
         requireNoFailure();
+        resumeWorker();
         closing = true;
         running.close();
         cluster.require(
@@ -164,6 +170,7 @@ final class FleetHost {
         pending.clear();
         freeDisk();
         stalledUntilMs = 0;
+        hangingWorker = "";
     }
 
     /** Erases all disks of a host that is down. */
@@ -188,7 +195,7 @@ final class FleetHost {
             cluster.log("stall the disk of " + id + " for " + ms + " ms");
             long untilMs = cluster.nowMs() + ms;
             stalledUntilMs = untilMs;
-            cluster.stage.hangStore(id, true);
+            updateHangs();
             cluster.after(ms, () -> {
                 if (stalledUntilMs == untilMs) {
                     resumeDisk();
@@ -223,12 +230,46 @@ final class FleetHost {
     private void resumeDisk() {
         if (stalledUntilMs != 0) {
             stalledUntilMs = 0;
-            cluster.stage.hangStore(id, false);
+            updateHangs();
+        }
+    }
+
+    /** One step worker takes no turn for this long, while the rest of the host runs. */
+    void hangWorker(long ms) {
+        if (isUp() && hangingWorker.isEmpty()) {
+            hangingWorker =
+                    "step-" + cluster.numbers.below(cluster.settings.engine().stepWorkers());
+            cluster.log("hang " + hangingWorker + " of " + id + " for " + ms + " ms");
+            cluster.reach("step worker hung");
+            pausedUntilMs = Math.max(pausedUntilMs, cluster.nowMs() + ms);
+            updateHangs();
+            long hungProcess = process;
+            cluster.after(ms, () -> {
+                if (process == hungProcess) {
+                    resumeWorker();
+                }
+            });
+        }
+    }
+
+    private void resumeWorker() {
+        if (!hangingWorker.isEmpty()) {
+            hangingWorker = "";
+            updateHangs();
+        }
+    }
+
+    private void updateHangs() {
+        if (stalledUntilMs == 0) {
+            cluster.stage.hang(id, hangingWorker);
+        } else {
+            cluster.stage.hang(id, hangingWorker, "log", "log-reader");
         }
     }
 
     /** Ends all faults of this host, and opens it if it is down. */
     void heal() {
+        resumeWorker();
         resumeDisk();
         freeDisk();
         application.heal();

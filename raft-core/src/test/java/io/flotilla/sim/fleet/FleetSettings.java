@@ -14,6 +14,7 @@ import java.util.List;
  * @param groups the number of groups that exist at the start
  * @param electionMs the shortest election timeout
  * @param electionSpread each replica's election timeout is 1 to this many times {@code electionMs}
+ * @param olderPercent the chance that a process does not rely on pulses for awake groups, as in a rolling upgrade
  */
 record FleetSettings(
         Theme theme,
@@ -25,7 +26,8 @@ record FleetSettings(
         boolean balancer,
         int electionMs,
         int electionSpread,
-        long snapshotEntries) {
+        long snapshotEntries,
+        int olderPercent) {
 
     static FleetSettings draw(SeededNumbers numbers) {
         Theme theme = List.of(Theme.values()).get((int) numbers.below(Theme.values().length));
@@ -49,8 +51,13 @@ record FleetSettings(
                 .with(Setting.DISK_US, numbers.pick(50, 1000, 5000))
                 .with(Setting.NET_US, numbers.pick(50, 500, 2000))
                 .with(Setting.CONNECTION_TIMEOUT_MS, numbers.pick(300, 2000));
-        InternalLimits limits = new InternalLimits((int) numbers.pick(100, 100, 1000, Limits.MAX_MESSAGE_BYTES), (int)
-                numbers.pick(2, 4, Limits.MAX_SESSIONS));
+        InternalLimits limits = new InternalLimits(
+                (int) numbers.pick(100, 100, 1000, Limits.MAX_MESSAGE_BYTES),
+                (int) numbers.pick(2, 4, Limits.MAX_SESSIONS),
+                (int) numbers.pick(16, 256),
+                (int) numbers.pick(2, 1024),
+                numbers.pick(1, 4 << 20),
+                true);
         return new FleetSettings(
                 theme,
                 shape,
@@ -61,7 +68,8 @@ record FleetSettings(
                 theme != Theme.LEASES && numbers.chance(30),
                 electionMs,
                 (int) numbers.pick(1, 1, 3),
-                numbers.pick(5, 30, 1_000_000));
+                numbers.pick(5, 30, 1_000_000),
+                (int) numbers.pick(0, 0, 0, 40));
     }
 
     private static EngineConfig drawEngine(SeededNumbers numbers, int electionMs) {
@@ -89,6 +97,7 @@ record FleetSettings(
     public String toString() {
         return theme + ", " + shape.get(Setting.HOSTS) + " hosts, " + groups + " groups, placement " + placement
                 + ", balancer " + balancer + ", election timeout " + electionMs + " to " + longestElectionMs()
-                + " ms, snapshots after " + snapshotEntries + " entries, " + limits + ", " + engine;
+                + " ms, snapshots after " + snapshotEntries + " entries, " + olderPercent + " % older hosts, " + limits
+                + ", " + engine;
     }
 }

@@ -38,6 +38,7 @@ class FleetSimulationTest {
                 "destroy succeeded",
                 "disk filled",
                 "drain succeeded",
+                "frames lost",
                 "group restored",
                 "host dropped",
                 "host wiped",
@@ -53,7 +54,8 @@ class FleetSimulationTest {
                 "setLease succeeded",
                 "single fault STALLED_DISK",
                 "slow restore",
-                "snapshot imported"));
+                "snapshot imported",
+                "step worker hung"));
         try (Quiet quiet = new Quiet()) {
             for (long seed = 1; seed <= 300 && !missing.isEmpty(); seed++) {
                 FleetSimulation simulation = new FleetSimulation(seed);

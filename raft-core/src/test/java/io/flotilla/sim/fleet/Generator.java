@@ -149,6 +149,9 @@ final class Generator {
             case FAIL_OPEN -> application.failOpenUntilMs = faults.breakApplication(host, action);
             case DECLINE -> application.declineUntilMs = faults.breakApplication(host, action);
             case CUT_LINK -> faults.cut(host, cluster.pick(cluster.hosts), faults.drawMs());
+            case CUT_ONE_WAY -> faults.cutOneWay(host, cluster.pick(cluster.hosts), faults.drawMs());
+            case LOSE_FRAMES -> faults.loseFrames(host, cluster.pick(cluster.hosts), faults.drawMs());
+            case HANG_WORKER -> host.hangWorker(faults.drawMs() / 3);
             case ISOLATE -> faults.isolate(host, faults.drawMs());
             case HOLD_DATA -> faults.holdData(host, faults.drawMs());
         }

@@ -25,7 +25,7 @@ enum Theme {
     /** One group under {@link QuorumShifts}, and few other actions. */
     LEASES(Action.SNAPSHOT),
     /** Many groups that hibernate between short bursts of requests. */
-    IDLE(Action.CUT_LINK, Action.TRANSFER);
+    IDLE(Action.CUT_LINK, Action.LOSE_FRAMES, Action.TRANSFER);
 
     @SuppressWarnings("ImmutableEnumChecker") // an unmodifiable list
     final List<Action> frequent;

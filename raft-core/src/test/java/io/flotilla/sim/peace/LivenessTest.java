@@ -43,7 +43,7 @@ class LivenessTest {
     /** So long after the first question of peace, all of it is asked, and the time begins in which nothing may change. */
     private static final long QUIET_AFTER_MS = 25_700;
     /** So long after it, every host has shown that it serves, and none was asked yet whether it is ready. */
-    private static final long SERVED_AFTER_MS = 400;
+    private static final long SERVED_AFTER_MS = 100;
     /** What no machine can answer. */
     private static final Object NO_QUESTION = "nothing";
 

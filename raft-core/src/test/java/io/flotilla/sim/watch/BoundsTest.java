@@ -37,7 +37,7 @@ class BoundsTest {
             assertThatThrownBy(() -> Bounds.check(world, host, node, MANY, BYTES - 1))
                     .isInstanceOf(Violation.class)
                     .hasMessageContaining("proposal_bytes");
-            assertThatThrownBy(() -> Bounds.check(world, host, node, MANY, BYTES + 1000))
+            assertThatThrownBy(() -> Bounds.check(world, host, node, MANY, BYTES + 200))
                     .isInstanceOf(Violation.class)
                     .hasMessageContaining("memory_lent_bytes");
         }

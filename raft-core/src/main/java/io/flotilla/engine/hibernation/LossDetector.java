@@ -1,0 +1,129 @@
+package io.flotilla.engine.hibernation;
+
+import io.flotilla.codec.HostRequest.Echo;
+import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.LocalInput;
+import io.flotilla.raft.Support;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.Scheduled.WorkList;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Tells a lost message from a long queue, for members that get no heartbeats. Owned by the step worker.
+ *
+ * <p>While a leader waits for an answer from a host, the worker sends that host one {@link Echo} per heartbeat interval,
+ * for all groups together. The echo passes through the same queues as entries, and its reply waits for the log store as
+ * acknowledgements do. So a message that is unanswered when a later echo has returned was lost. If no echo returns for an
+ * election timeout, the host counts as unresponsive. In both cases the leader ends the support and repairs with heartbeats.
+ */
+public final class LossDetector {
+    /** Bounds the replies that wait for a stalled log store. */
+    private static final int MAX_WAITING_REPLIES = 1024;
+
+    /** A member that has owed an answer since {@code unansweredNs}, and was suspected at {@code suspectedNs}. */
+    private record Suspect(Replica leader, long member, long unansweredNs, long suspectedNs) {}
+
+    private static final class Peer {
+        final ArrayDeque<Suspect> suspects = new ArrayDeque<>();
+        /** When an echo last returned. */
+        long repliedNs = Long.MIN_VALUE;
+    }
+
+    private final ActiveReplicas groups;
+    private final Timers timers;
+    private final Outbound outbound;
+    private final PendingWrites writes;
+    /** The hosts that have suspects. */
+    private final Map<String, Peer> peers = new TreeMap<>();
+
+    private int waitingReplies;
+
+    public LossDetector(ActiveReplicas groups, Timers timers, Outbound outbound, PendingWrites writes) {
+        this.groups = groups;
+        this.timers = timers;
+        this.outbound = outbound;
+        this.writes = writes;
+    }
+
+    boolean hasSuspects() {
+        return !peers.isEmpty();
+    }
+
+    /** Suspects the member that has owed the leader an answer for longest. */
+    void suspect(Replica leader) {
+        Support support = leader.raft().support();
+        long sinceNs = leader.raft().unansweredSinceNs();
+        for (long member : leader.raft().membership().members().keySet()) {
+            if (support.unansweredSinceNs(member) == sinceNs && leader.setListed(WorkList.SUSPECTED_LOSS, true)) {
+                peers.computeIfAbsent(leader.hostOf(member), host -> new Peer())
+                        .suspects
+                        .add(new Suspect(leader, member, sinceNs, timers.protocolNowNs()));
+            }
+        }
+    }
+
+    /** Sends the echoes of one heartbeat interval. */
+    void beat() {
+        long nowNs = timers.protocolNowNs();
+        peers.forEach((host, peer) -> {
+            while (!peer.suspects.isEmpty() && isSettled(peer.suspects.element(), peer, nowNs)) {
+                resolve(peer.suspects.remove());
+            }
+            if (!peer.suspects.isEmpty()) {
+                long groupId = peer.suspects.element().leader.key().groupId();
+                outbound.send(host, new Echo(nowNs, groupId, false));
+            }
+        });
+        peers.values().removeIf(peer -> peer.suspects.isEmpty());
+    }
+
+    private static boolean isSettled(Suspect suspect, Peer peer, long nowNs) {
+        long waitingSinceNs = Math.max(suspect.unansweredNs, peer.repliedNs);
+        return !isUnanswered(suspect) || nowNs - waitingSinceNs >= suspect.leader.electionTimeoutNs();
+    }
+
+    private static boolean isUnanswered(Suspect suspect) {
+        return suspect.leader.isActive()
+                && suspect.leader.raft().support().unansweredSinceNs(suspect.member) == suspect.unansweredNs;
+    }
+
+    public void onEcho(Echo echo, String host) {
+        groups.act(); // the messages that arrived before it
+        Peer peer = peers.get(host);
+        if (!echo.isReply()) {
+            reply(echo, host);
+        } else if (peer != null && echo.requestId() <= timers.protocolNowNs()) {
+            peer.repliedNs = timers.protocolNowNs();
+            while (!peer.suspects.isEmpty() && peer.suspects.element().suspectedNs <= echo.requestId()) {
+                resolve(peer.suspects.remove());
+            }
+        }
+    }
+
+    private void reply(Echo echo, String host) {
+        if (waitingReplies < MAX_WAITING_REPLIES) {
+            waitingReplies++;
+            writes.afterAll(() -> {
+                waitingReplies--;
+                outbound.send(host, new Echo(echo.requestId(), echo.groupId(), true));
+            });
+        }
+    }
+
+    private void resolve(Suspect suspect) {
+        Replica leader = suspect.leader;
+        leader.setListed(WorkList.SUSPECTED_LOSS, false);
+        if (isUnanswered(suspect)) {
+            long nowNs = timers.protocolNowNs();
+            leader.raft().support().setLiveness(suspect.member, Support.Liveness.SILENT, nowNs, nowNs);
+            groups.input(leader, new LocalInput.Unreachable(suspect.member));
+        } else if (leader.isActive()) {
+            groups.reschedule(leader);
+        }
+    }
+}

@@ -1,0 +1,251 @@
+package io.flotilla.engine.hibernation;
+
+import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.HostMessage.Support.Step;
+import io.flotilla.engine.hibernation.HostPulses.Lapse;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.Membership;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.raft.Support;
+import io.flotilla.raft.Support.Liveness;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.SleepState;
+import java.util.List;
+
+/**
+ * Makes and ends the agreements by which a leader and a member rely on {@link HostPulses} in place of heartbeats. Owned by
+ * the step worker. The safety argument is in {@link Support}.
+ *
+ * <p>Liveness argument. Raft needs three things from heartbeats, and each has a replacement.
+ *
+ * <ol>
+ *   <li>A follower must notice that its leader is gone. It relies only after an offer that carried the current epoch of the
+ *       leader's worker. From that offer on, the leader sends a notice when it steps down, stops, fails or commits a new
+ *       membership. The follower then gets the notice, or a later pulse with an unexpected epoch, or no pulse for a timeout.
+ *       In each case its election timer runs again.
+ *   <li>A leader must notice that it has lost its quorum. The same holds with the roles reversed, from the acceptance on. A
+ *       member whose pulses arrive while its answers do not is found by {@link LossDetector}. The quorum check runs again
+ *       as soon as the remaining supporters are no quorum.
+ *   <li>Lost messages must be repeated. A member that is not supporting, or not being streamed to, gets heartbeat rounds,
+ *       and paced rounds are first in, first out. A supporting member that owes an answer is watched by {@link
+ *       LossDetector}. One that owes none has the whole log; if it still lacks the commit index after three election
+ *       timeouts, it withdraws.
+ * </ol>
+ *
+ * <p>If only one side believes in the agreement, the other one makes itself heard: the leader by heartbeats and a new offer,
+ * the follower by a withdrawal, and at its election timeout by a notice.
+ */
+final class SupportAgreements {
+    private final boolean enabled;
+    private final ActiveReplicas groups;
+    private final Timers timers;
+    private final Outbound outbound;
+    private final PeerIncarnations peers;
+    private final HostPulses pulses;
+
+    /** This worker sends no pulses, so its leaders send heartbeats. */
+    private boolean paused;
+
+    SupportAgreements(
+            boolean enabled,
+            ActiveReplicas groups,
+            Timers timers,
+            Outbound outbound,
+            PeerIncarnations peers,
+            HostPulses pulses) {
+        this.enabled = enabled;
+        this.groups = groups;
+        this.timers = timers;
+        this.outbound = outbound;
+        this.peers = peers;
+        this.pulses = pulses;
+    }
+
+    /** Whether replicas on that host may use support. True for a host that has never connected. */
+    boolean isPossibleWith(String host) {
+        return enabled && !peers.lacksFeature(host, Handshake.SUPPORT);
+    }
+
+    // ---- making them ------------------------------------------------------------------------------------------------
+
+    /** Offers support to the members that answer, and paces the heartbeats to those that do not. */
+    void onHeartbeat(Replica leader) {
+        Support support = leader.raft().support();
+        leader.raft().membership().members().forEach((id, member) -> {
+            Liveness liveness = support.liveness(id);
+            if (liveness == null || liveness == Liveness.PULSES) {
+                return;
+            }
+            if (!isPossibleWith(member.hostId())) {
+                if (liveness != Liveness.HEARTBEATS) {
+                    setLiveness(leader, id, Liveness.HEARTBEATS); // its host has been downgraded
+                }
+            } else if (pulses.isLost(member.hostId())) {
+                setLiveness(leader, id, Liveness.LOST);
+            } else if (liveness == Liveness.LOST || support.hasTimedOut(id, timers.protocolNowNs())) {
+                setLiveness(leader, id, Liveness.SILENT);
+            } else if (support.hasAnswered(id)
+                    && !paused
+                    && !leader.raft().isTransferring()
+                    && leader.raft().isMembershipSettled()) {
+                // Not earlier: the commit of a membership must notify the members of the one before it.
+                agree(leader, "");
+                send(leader, member.hostId(), Step.OFFER);
+            }
+        });
+    }
+
+    void onSupport(HostMessage.Support message, String host) {
+        Replica replica = groups.find(message.groupId(), message.groupUid());
+        if (!enabled
+                || replica == null
+                || replica.failure() != null
+                || message.term() != replica.raft().term()
+                || !host.equals(replica.hostOf(message.replicaId()))) {
+            return;
+        }
+        RaftNode raft = replica.raft();
+        if (message.step() == Step.WITHDRAW) {
+            useHeartbeats(replica, host);
+            groups.touch(replica);
+        } else if (!pulses.isCurrent(host, message.epoch())) {
+            return;
+        } else if (message.step() == Step.ACCEPT) {
+            if (replica.sleep().agreedIn != null && !paused && raft.support().hasAnswered(message.replicaId())) {
+                setLiveness(replica, message.replicaId(), Liveness.PULSES);
+            }
+        } else if (raft.role() != RoleKind.LEADER && raft.leaderId() == message.replicaId()) {
+            raft.support().relyOnPulses();
+            replica.sleep().leaderWorker = (short) message.worker();
+            replica.sleep().awaitsLeader = false;
+            agree(replica, host);
+            send(replica, host, Step.ACCEPT);
+        }
+    }
+
+    /** From now on others may rely on the replica. {@code leaderHost} is empty for a leader. */
+    static void agree(Replica replica, String leaderHost) {
+        replica.sleep().agreedIn = replica.raft().membership();
+        replica.sleep().agreedWith = leaderHost;
+    }
+
+    private void send(Replica replica, String host, Step step) {
+        outbound.send(
+                host,
+                new HostMessage.Support(
+                        step,
+                        replica.key().groupId(),
+                        replica.groupUid(),
+                        replica.key().replicaId(),
+                        replica.raft().term(),
+                        pulses.worker(),
+                        pulses.epochFor(host)));
+    }
+
+    // ---- the other side ends them -----------------------------------------------------------------------------------
+
+    /** The replica of the group on that host has withdrawn. */
+    void onNotice(Replica replica, String host) {
+        useHeartbeats(replica, host);
+        if (host.equals(replica.sleep().agreedWith)) {
+            stopRelying(replica, timers.protocolNowNs());
+        }
+    }
+
+    /** Returns false if the lapse does not concern the replica, because it relies on another worker. */
+    boolean onLapse(Replica replica, Lapse lapse) {
+        Support support = replica.raft().support();
+        if (support.reliesOnPulses()) {
+            boolean concerned =
+                    lapse.host().equals(replica.sleep().agreedWith) && lapse.worker() == replica.sleep().leaderWorker;
+            if (concerned) {
+                stopRelying(replica, lapse.heardNs());
+            }
+            return concerned;
+        }
+        long member = replica.memberOn(lapse.host());
+        if (support.liveness(member) == Liveness.PULSES) {
+            Liveness next = pulses.isLost(lapse.host()) ? Liveness.LOST : Liveness.SILENT;
+            support.setLiveness(member, next, lapse.heardNs(), timers.protocolNowNs());
+            groups.reschedule(replica);
+        }
+        return true;
+    }
+
+    /** Runs the election timer of a follower again. One that sleeps asks for heartbeats when it wakes. */
+    void stopRelying(Replica follower, long heardNs) {
+        if (follower.raft().support().reliesOnPulses()) {
+            follower.raft().support().stopRelying(heardNs);
+            if (follower.sleep().isAwake()) {
+                send(follower, follower.sleep().agreedWith, Step.WITHDRAW);
+                groups.reschedule(follower);
+            }
+        }
+    }
+
+    /** A leader's member on that host needs heartbeats. Does nothing on other replicas. */
+    void useHeartbeats(Replica replica, String host) {
+        setLiveness(replica, replica.memberOn(host), Liveness.HEARTBEATS);
+    }
+
+    private void setLiveness(Replica leader, long member, Liveness liveness) {
+        Support support = leader.raft().support();
+        if (support.liveness(member) != null) {
+            support.setLiveness(member, liveness, timers.protocolNowNs(), timers.protocolNowNs());
+            groups.reschedule(leader);
+        }
+    }
+
+    // ---- this side ends them ----------------------------------------------------------------------------------------
+
+    /** A host whose log store is stalled sends no pulses. Its leaders can still serve reads, and hand over in order. */
+    void setPaused(boolean value) {
+        boolean begins = value && !paused;
+        paused = value;
+        if (begins) {
+            groups.all().forEach(this::forgetSupporters);
+        }
+    }
+
+    private void forgetSupporters(Replica replica) {
+        for (long member : replica.raft().membership().members().keySet()) {
+            if (replica.raft().support().liveness(member) == Liveness.PULSES) {
+                setLiveness(replica, member, Liveness.HEARTBEATS);
+            }
+        }
+    }
+
+    /** Ends all agreements of a replica. A member that was just removed is notified too, since it gets no more heartbeats. */
+    void withdraw(Replica replica) {
+        SleepState state = replica.sleep();
+        if (state.agreedIn == null) {
+            return;
+        }
+        if (state.agreedWith.isEmpty()) {
+            notifyMembers(replica, List.of());
+            forgetSupporters(replica);
+        } else {
+            pulses.sendNotice(state.agreedWith, replica.key().groupId());
+            replica.raft().support().stopRelying(timers.protocolNowNs());
+        }
+        state.agreedIn = null;
+    }
+
+    /** Sends a notice to the other members that may rely on the replica. */
+    void notifyMembers(Replica replica, List<Long> except) {
+        Membership agreedIn = replica.sleep().agreedIn;
+        if (agreedIn == null) {
+            return;
+        }
+        agreedIn.members().forEach((id, member) -> {
+            if (id != replica.key().replicaId() && !except.contains(id)) {
+                pulses.sendNotice(member.hostId(), replica.key().groupId());
+            }
+        });
+    }
+}

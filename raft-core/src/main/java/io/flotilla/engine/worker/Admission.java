@@ -1,0 +1,218 @@
+package io.flotilla.engine.worker;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.replica.Replica;
+import io.flotilla.request.ForwardedProposal;
+import io.flotilla.request.Request;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Admits the requests in a step worker's inbox at the rate at which they finish. Owned by the step worker.
+ *
+ * <p>Only so many groups work on requests at a time, so under overload the backlog stays here. The queues that the
+ * protocol shares, in the network and before the log store, stay short. A group's slot ends when it has applied something
+ * or has nothing in progress. It also expires, so that groups without a quorum do not block the others.
+ *
+ * <p>Once requests have waited for {@link #OVERLOAD_NS}, the worker queues only as many as it starts in a second, and refuses
+ * the rest. It always has room for one request per replica.
+ */
+public final class Admission {
+    /** A slot expires at the end of the period after the one in which it was taken. */
+    private static final long PERIOD_NS = 250_000_000L;
+
+    /** All slots expire if they are taken and no group finishes for this long. */
+    private static final long STUCK_NS = 50_000_000L;
+
+    private static final long OVERLOAD_NS = 500_000_000L;
+    private static final int PERIODS_PER_SECOND = 4;
+    private static final int MIN_QUEUE = 1024;
+    private static final int MAX_QUEUE = 1 << 17;
+
+    private record Queued(Request request, long sinceNs) {}
+
+    private final Inbox inbox;
+    private final Timers timers;
+    private final int maxInProgress;
+    /** The requests that had to wait. They leave the inbox, so that their timeouts run and are checked. */
+    private final ArrayDeque<Queued> backlog = new ArrayDeque<>();
+    /** No request in the backlog has an earlier deadline. */
+    private long earliestDeadlineNs = Long.MAX_VALUE;
+    /** The number of waiting requests at which proposals and reads are refused. */
+    private int limit = MAX_QUEUE;
+
+    private int period = 1;
+    private long periodStartNs;
+    private int slotsOfThisPeriod;
+    private int slotsOfLastPeriod;
+
+    /** The protocol time at which a slot was last free or freed. */
+    private long progressNs;
+
+    /** The proposals of other hosts in the inbox. */
+    private int forwarded;
+
+    private long taken;
+    private long takenBeforePeriod;
+    /** Requests taken per period, as a moving average. */
+    private long rate;
+
+    public Admission(Inbox inbox, Timers timers, int maxInProgress) {
+        this.inbox = inbox;
+        this.timers = timers;
+        this.maxInProgress = maxInProgress;
+        this.periodStartNs = timers.nowNs();
+    }
+
+    /** The groups that hold a slot. */
+    int inProgress() {
+        return slotsOfThisPeriod + slotsOfLastPeriod;
+    }
+
+    /** The number of requests that wait for their admission. */
+    public int waiting() {
+        return backlog.size();
+    }
+
+    /** Queues a proposal of another host. Returns false if the inbox refuses it. */
+    public boolean queue(ForwardedProposal proposal) {
+        boolean queued = inbox.offer(proposal);
+        forwarded += queued ? 1 : 0;
+        return queued;
+    }
+
+    /** Whether a proposal that arrives from another host may skip the inbox. It must not overtake an earlier one. */
+    public boolean isOpen() {
+        return forwarded == 0 && backlog.isEmpty() && inProgress() < maxInProgress;
+    }
+
+    /** How long the oldest request has waited. */
+    long waitNs() {
+        Queued oldest = backlog.peekFirst();
+        return oldest == null ? 0 : timers.nowNs() - oldest.sinceNs;
+    }
+
+    /** Returns the next request, with its timeout running since its arrival; null if none waits or may start now. */
+    public @Nullable Request take() {
+        if (inProgress() >= maxInProgress) {
+            return null;
+        }
+        Queued oldest = backlog.pollFirst();
+        Request request = oldest != null ? oldest.request : receive();
+        if (request != null) {
+            forwarded -= request instanceof ForwardedProposal ? 1 : 0;
+            taken++;
+        }
+        return request;
+    }
+
+    private @Nullable Request receive() {
+        Request request = inbox.takeRequest();
+        if (request != null) {
+            request.start(timers.nowNs());
+        }
+        return request;
+    }
+
+    /** Removes the waiting requests whose deadline has passed. */
+    public List<Request> takeLate() {
+        List<Request> late = new ArrayList<>(0);
+        if (earliestDeadlineNs <= timers.nowNs()) {
+            earliestDeadlineNs = Long.MAX_VALUE;
+            backlog.removeIf(queued -> {
+                Request request = queued.request;
+                if (request.deadlineNs() > timers.nowNs()) {
+                    earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
+                    return false;
+                }
+                forwarded -= request instanceof ForwardedProposal ? 1 : 0;
+                return late.add(request);
+            });
+        }
+        return late;
+    }
+
+    /** The error for a request whose deadline has passed before its admission. */
+    public static FlotillaException timedOut(Request request) {
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.NOT_APPLIED,
+                "a request for group " + request.groupId() + " timed out in the queue of an overloaded host; back off");
+    }
+
+    /** The replica has been given a request. */
+    public void onRequest(Replica replica) {
+        if (replica.slotPeriod == 0) {
+            replica.slotPeriod = period;
+            replica.slotIndex = replica.appliedIndex();
+            slotsOfThisPeriod++;
+        }
+    }
+
+    void onActed(Replica replica) {
+        if (replica.slotPeriod != 0
+                && (replica.appliedIndex() > replica.slotIndex || !replica.hasRequestsInProgress())) {
+            slotsOfThisPeriod -= replica.slotPeriod == period ? 1 : 0;
+            slotsOfLastPeriod -= nextPeriod(replica.slotPeriod) == period ? 1 : 0;
+            replica.slotPeriod = 0;
+            progressNs = timers.protocolNowNs();
+        }
+    }
+
+    /** Expires slots and updates the limit of the inbox. Call at the start of each iteration. */
+    public void beginTurn(int replicas) {
+        if (inProgress() < maxInProgress) {
+            progressNs = timers.protocolNowNs();
+        } else if (timers.protocolNowNs() - progressNs >= STUCK_NS) {
+            progressNs = timers.protocolNowNs();
+            expireOlderSlots();
+            expireOlderSlots();
+        }
+        long elapsedNs = timers.nowNs() - periodStartNs;
+        if (elapsedNs < PERIOD_NS) {
+            return;
+        }
+        periodStartNs = timers.nowNs();
+        expireOlderSlots();
+        rate = (rate + (taken - takenBeforePeriod) * PERIOD_NS / elapsedNs) / 2;
+        takenBeforePeriod = taken;
+        if (waitNs() >= OVERLOAD_NS) {
+            limit = (int) Math.min(MAX_QUEUE, Math.max(Math.max(MIN_QUEUE, replicas), rate * PERIODS_PER_SECOND));
+        }
+    }
+
+    private void expireOlderSlots() {
+        period = nextPeriod(period);
+        slotsOfLastPeriod = slotsOfThisPeriod;
+        slotsOfThisPeriod = 0;
+    }
+
+    /** Takes over the requests that have to wait. Call after the last {@link #take} of an iteration. */
+    public void endTurn() {
+        // With free slots, what is in the inbox has only just arrived, and the next iteration takes it.
+        while ((inProgress() >= maxInProgress || !backlog.isEmpty()) && backlog.size() < MAX_QUEUE) {
+            Request request = receive();
+            if (request == null) {
+                break;
+            }
+            backlog.add(new Queued(request, timers.nowNs()));
+            earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
+        }
+        if (waitNs() < OVERLOAD_NS / 2) {
+            limit = MAX_QUEUE;
+        }
+        inbox.limitLoad(backlog.isEmpty() ? Integer.MAX_VALUE : Math.max(0, limit - backlog.size()));
+    }
+
+    /** The worker has stopped. */
+    public void end(FlotillaException cause) {
+        backlog.forEach(queued -> queued.request.future().completeExceptionally(cause));
+        backlog.clear();
+    }
+
+    private static int nextPeriod(int after) {
+        return after == Integer.MAX_VALUE ? 1 : after + 1;
+    }
+}

@@ -1,0 +1,197 @@
+package io.flotilla.engine.worker;
+
+import static io.flotilla.engine.worker.Timers.STATUS_PERIOD_NS;
+import static io.flotilla.replica.TimerWheel.TICK_NS;
+
+import io.flotilla.model.LocalInput;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.Scheduled.WorkList;
+import io.flotilla.replica.TimerWheel;
+import java.util.ArrayList;
+import java.util.List;
+import org.agrona.collections.Hashing;
+
+/**
+ * One timer per replica, set to the earliest of its deadlines, so that time costs only what expires. Owned by the step
+ * worker.
+ *
+ * <p>Most deadlines are postponed or cancelled before they pass. The timer is not moved for that; it rechecks them when it
+ * fires.
+ */
+final class ReplicaTimers {
+    private static final LocalInput TICK = new LocalInput.Tick();
+    private static final LocalInput COMMIT_DUE = new LocalInput.CommitDue();
+
+    /** Protocol deadlines that are further away than this many heartbeat intervals are rechecked together at one. */
+    private static final int FAR_BEATS = 2;
+
+    /** A message without an answer for this many heartbeat intervals may be lost. */
+    private static final int ANSWER_BEATS = 2;
+
+    /** How long a commit index waits for an append to carry it, on a worker without load. */
+    private static final long COMMIT_DELAY_NS = 2_000_000L;
+
+    /** It waits this much longer for each group in progress, because the next append takes longer too. */
+    private static final long COMMIT_DELAY_PER_GROUP_NS = 250_000L;
+
+    private final Timers timers;
+    private final ActiveReplicas groups;
+    private final Admission admission;
+    private final TimerWheel wheel;
+    private final List<Replica> fired = new ArrayList<>();
+
+    ReplicaTimers(Timers timers, ActiveReplicas groups, Admission admission) {
+        this.timers = timers;
+        this.groups = groups;
+        this.admission = admission;
+        this.wheel = new TimerWheel(timers.nowNs());
+    }
+
+    int count() {
+        return wheel.count();
+    }
+
+    long nextDueNs() {
+        return wheel.nextDueNs();
+    }
+
+    /** Updates the deadlines of a replica whose state has changed. */
+    void onChanged(Replica replica) {
+        long nowNs = timers.nowNs();
+        if (replica.maintenanceDueNs > nowNs + groups.maintenancePeriods() * STATUS_PERIOD_NS) {
+            replica.maintenanceDueNs = nextMaintenanceNs(replica, nowNs);
+        }
+        replica.commitDueNs = replica.raft().wantsCommitDue()
+                ? Math.min(replica.commitDueNs, nowNs + commitDelayNs(replica))
+                : Long.MAX_VALUE;
+        replica.callersDueNs = Math.min(replica.callersDueNs, replica.nextPollNs(nowNs, timers.protocolNowNs()));
+        arm(replica);
+    }
+
+    private long commitDelayNs(Replica replica) {
+        if (replica.raft().isCommitAwaited()) {
+            return 0;
+        }
+        long loadNs = admission.inProgress() * COMMIT_DELAY_PER_GROUP_NS + 2 * admission.waitNs();
+        return Math.min(COMMIT_DELAY_NS + loadNs, replica.electionTimeoutNs());
+    }
+
+    /** A few replicas are maintained together with the periodic tasks. Many are spread evenly over their interval. */
+    private long nextMaintenanceNs(Replica replica, long afterNs) {
+        int periods = groups.maintenancePeriods();
+        if (periods == 1) {
+            return timers.statusAfter(afterNs + TICK_NS) - TICK_NS;
+        }
+        long intervalNs = periods * STATUS_PERIOD_NS;
+        long phaseNs = Hashing.hash(replica.key().groupId()) * TICK_NS;
+        return afterNs + intervalNs - Math.floorMod(afterNs - phaseNs, intervalNs);
+    }
+
+    /** The replica is suspended or gone. Only its callers keep a timer. */
+    void onInactive(Replica replica) {
+        disarm(replica);
+        replica.commitDueNs = Long.MAX_VALUE;
+        replica.maintenanceDueNs = Long.MAX_VALUE;
+        if (replica.callers().isEmpty()) {
+            replica.callersDueNs = Long.MAX_VALUE;
+        } else if (!replica.isActive()) {
+            replica.callersDueNs = timers.nowNs(); // they are about to be answered, which ends the timer
+        }
+        arm(replica);
+    }
+
+    /** Makes the timer fire no later than the earliest deadline, plus one tick of the wheel. */
+    void arm(Replica replica) {
+        long atNs = replica.callersDueNs;
+        if (isRunning(replica)) {
+            atNs = Math.min(atNs, Math.min(replica.commitDueNs, replica.maintenanceDueNs));
+            atNs = Math.min(atNs, timers.toClockNs(answerDueNs(replica)));
+            long tickNs = timers.toClockNs(replica.raft().nextDeadlineNs());
+            if (tickNs <= timers.nowNs() && timers.backlogNs() > 0) {
+                tickNs = timers.nowNs() + timers.heartbeatPeriodNs();
+            }
+            if (tickNs < Math.min(atNs, replica.timerDeadlineNs())) {
+                boolean far = tickNs - timers.nowNs() > FAR_BEATS * timers.heartbeatPeriodNs();
+                atNs = far ? timers.beatBefore(tickNs) - TICK_NS : tickNs;
+            }
+        }
+        if (atNs < replica.timerDeadlineNs()) {
+            disarm(replica);
+            wheel.add(replica, atNs);
+        }
+    }
+
+    private static boolean isRunning(Replica replica) {
+        return replica.isActive() && replica.sleep().isAwake();
+    }
+
+    /** The protocol time at which a message of this leader may be lost. */
+    private long answerDueNs(Replica replica) {
+        long sinceNs = replica.raft().unansweredSinceNs();
+        return sinceNs == Long.MAX_VALUE || replica.isListed(WorkList.SUSPECTED_LOSS)
+                ? Long.MAX_VALUE
+                : sinceNs + ANSWER_BEATS * timers.heartbeatPeriodNs();
+    }
+
+    private void disarm(Replica replica) {
+        if (replica.timerDeadlineNs() != Long.MAX_VALUE) {
+            wheel.remove(replica);
+        }
+    }
+
+    /** Fires the due timers, and returns their number. */
+    int run(Timers.Tasks worker) {
+        // Collected first, because handling a timer arms and cancels others.
+        wheel.expire(timers.nowNs(), owner -> {
+            wheel.remove(owner);
+            fired.add((Replica) owner);
+        });
+        int count = fired.size();
+        for (int i = 0; i < count; i++) {
+            fire(fired.get(i), worker);
+        }
+        fired.clear();
+        return count;
+    }
+
+    private void fire(Replica replica, Timers.Tasks worker) {
+        long nowNs = timers.nowNs();
+        long protocolNowNs = timers.protocolNowNs();
+        if (replica.callersDueNs <= nowNs) {
+            checkCallers(replica);
+        }
+        if (isRunning(replica) && replica.commitDueNs <= nowNs) {
+            replica.commitDueNs = Long.MAX_VALUE;
+            groups.input(replica, COMMIT_DUE);
+        }
+        if (isRunning(replica) && answerDueNs(replica) <= protocolNowNs) {
+            groups.policy().onUnanswered(replica);
+        }
+        if (isRunning(replica)
+                && replica.raft().nextDeadlineNs() <= protocolNowNs - timers.backlogNs()
+                && (!replica.raft().suspension().isElectionDue(protocolNowNs)
+                        || groups.policy().admitElection(replica))) {
+            groups.input(replica, TICK);
+        }
+        if (isRunning(replica) && replica.maintenanceDueNs <= nowNs) {
+            long notBeforeNs = timers.toClockNs(worker.maintain(replica));
+            replica.maintenanceDueNs = notBeforeNs > nowNs ? notBeforeNs : nextMaintenanceNs(replica, nowNs);
+        }
+        arm(replica);
+    }
+
+    /** Also for a replica that has stopped: its last task may hang, and callers wait for that. */
+    private void checkCallers(Replica replica) {
+        long nowNs = timers.nowNs();
+        long protocolNowNs = timers.protocolNowNs();
+        if (!replica.callers().isEmpty() && !replica.callers().areOnSchedule(nowNs, protocolNowNs)) {
+            if (replica.sleep().isAwake()) {
+                groups.guarded(replica, (r, now) -> r.callers().checkDeadlines(nowNs, now));
+                groups.touchIfHere(replica);
+            } else {
+                replica.callers().checkDeadlines(nowNs, protocolNowNs); // only callers of ready() wait here
+            }
+        }
+        replica.callersDueNs = replica.callers().nextCheckNs(nowNs, protocolNowNs);
+    }
+}

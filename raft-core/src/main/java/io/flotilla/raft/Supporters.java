@@ -1,0 +1,54 @@
+package io.flotilla.raft;
+
+import io.flotilla.raft.Support.Heartbeats;
+import io.flotilla.raft.Support.Liveness;
+import org.jspecify.annotations.Nullable;
+
+/** What the {@link Support} of all members adds up to for a leader. */
+final class Supporters {
+    private Supporters() {}
+
+    /** Whether the leader and its supporters are a quorum, so that it needs no quorum check. */
+    static boolean areQuorum(Replication replication, Replicas replicas) {
+        @Nullable Progress[] progresses = replication.progresses();
+        boolean[] supports = new boolean[progresses.length];
+        for (int i = 0; i < supports.length; i++) {
+            Progress progress = progresses[i];
+            supports[i] = progress == null || progress.liveness() == Liveness.PULSES;
+        }
+        return Quorum.active(supports, replicas.incoming(), replicas.outgoing());
+    }
+
+    /** The heartbeats that the members need. */
+    static Heartbeats heartbeats(Replication replication) {
+        Heartbeats needed = Heartbeats.NONE;
+        for (Progress progress : replication.progresses()) {
+            if (progress != null && progress.needsRounds()) {
+                if (progress.liveness() == Liveness.HEARTBEATS) {
+                    return Heartbeats.REGULAR;
+                }
+                needed = Heartbeats.PACED;
+            }
+        }
+        return needed;
+    }
+
+    /** Call before the log grows. */
+    static void creditPulses(Replication replication, long lastIndex, long nowNs) {
+        for (Progress progress : replication.progresses()) {
+            if (progress != null) {
+                progress.creditPulses(lastIndex, nowNs);
+            }
+        }
+    }
+
+    static long unansweredSinceNs(Replication replication, long lastIndex) {
+        long earliest = Long.MAX_VALUE;
+        for (Progress progress : replication.progresses()) {
+            if (progress != null) {
+                earliest = Math.min(earliest, progress.unansweredSinceNs(lastIndex));
+            }
+        }
+        return earliest;
+    }
+}

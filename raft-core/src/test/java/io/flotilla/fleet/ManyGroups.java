@@ -1,0 +1,64 @@
+package io.flotilla.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.NodeHost;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
+import io.flotilla.sim.Stage;
+import io.flotilla.testkit.CounterMachine;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+
+/** Groups 1 to {@code count} on the simulated hosts h1 to h3, which have one step worker each. */
+final class ManyGroups {
+    static final List<String> HOSTS = List.of("h1", "h2", "h3");
+    private static final Map<Long, String> MEMBERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
+
+    final Stage stage;
+    final int count;
+
+    ManyGroups(int count, InternalLimits limits, String... olderHosts) {
+        this.count = count;
+        this.stage = new Stage(Shape.plain().with(Setting.HOSTS, 3), 7, EngineConfig.DEFAULT, limits);
+        for (String host : olderHosts) {
+            stage.setOlderLiveness(host, true);
+        }
+        MEMBERS.keySet().stream().sorted().forEach(id -> {
+            NodeHost host = stage.start("h" + id);
+            ids().forEach(group ->
+                    host.startReplica(GroupConfig.founding(group, id, MEMBERS), CounterMachine.factory()));
+        });
+        until(() -> HOSTS.stream().allMatch(host -> stage.host(host).health().ready()), 30_000);
+        stage.runFor(1_000);
+    }
+
+    LongStream ids() {
+        return LongStream.rangeClosed(1, count);
+    }
+
+    NodeHost leaderOf(long group) {
+        return stage.host(stage.host("h1").leader(group).hostId());
+    }
+
+    /** The sum of a counter over all hosts. */
+    long counter(String name) {
+        return stage.hosts().values().stream()
+                .mapToLong(host -> host.info().counters().getOrDefault(name, 0L))
+                .sum();
+    }
+
+    /** Checks the condition every 50 ms, because it may look at every group. */
+    void until(BooleanSupplier condition, long ms) {
+        long deadlineMs = stage.nowMs() + ms;
+        while (!condition.getAsBoolean()) {
+            assertThat(stage.nowMs()).as(() -> stage.host("h1").status()).isLessThan(deadlineMs);
+            stage.runFor(50);
+        }
+    }
+}
