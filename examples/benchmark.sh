@@ -4,6 +4,7 @@
 # benchmark.sh save [--name=value ...]: compares log store commits with a plain LMDB layout; one JSON line per case.
 # benchmark.sh snapshots [--name=value ...]: measures how snapshots affect concurrent writes; one JSON line.
 # benchmark.sh scale [--groups=100000]: starts, idles, restarts and fails over very many groups; one JSON line.
+# benchmark.sh overload [--groups=10000]: overloads many busy groups, then kills and restarts a host; one JSON line.
 # benchmark.sh jmh [JMH options]: microbenchmarks of the protocol, the save path and serialization, with allocation rates.
 #
 # JAVA_HOME selects the JDK. HEAP sets and pre-touches the heap (default 4g, not pre-touched). JOPTS adds JVM options.
@@ -28,6 +29,7 @@ heap=("-Xms${HEAP:-4g}" "-Xmx${HEAP:-4g}" -XX:+UseParallelGC -XX:MetaspaceSize=1
 main=Benchmark
 case "${1:-}" in
   scale) shift; main=ScaleBench ;;
+  overload) shift; main=OverloadBench ;;
   save) shift; main=SaveBench ;;
   # What is outside the heap can be told only when all of the heap has been touched.
   snapshots) shift; main=SnapshotBench; heap+=(-XX:+AlwaysPreTouch) ;;

@@ -79,6 +79,11 @@ public final class Benchmark {
             }
             line.put("unbalanced", Leaders.spread(cluster, options.groups(), SPREAD_MS));
             cluster.enableFeatures(options);
+            if (options.rate() > 0) {
+                OpenLoadRun.run(options, cluster, line);
+                putMemory();
+                return true;
+            }
             boolean agree = new LoadRun(options, cluster, cluster::fsyncs, cluster::quorumRounds).run(line);
             line.put("metered_requests", cluster.meteredRequests());
             line.put("store_mb", cluster.fileBytes() / KIB / KIB);

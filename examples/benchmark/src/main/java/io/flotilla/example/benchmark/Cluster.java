@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,7 @@ final class Cluster implements Target, AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LEASE = Duration.ofMillis(500);
 
-    private final List<NodeHost> hosts = new ArrayList<>();
+    private final List<NodeHost> hosts = new CopyOnWriteArrayList<>();
     /** State machines by group and replica. */
     private final Map<Long, CountingMachine> machines = new ConcurrentHashMap<>();
 
@@ -168,6 +169,24 @@ final class Cluster implements Target, AutoCloseable {
                 .sum();
     }
 
+    @Override
+    public Map<String, Long> counters() {
+        Map<String, Long> sums = new TreeMap<>();
+        hosts.forEach(host -> host.info().counters().forEach((name, count) -> sums.merge(name, count, Long::sum)));
+        return sums;
+    }
+
+    /** Opens a closed host again, and starts its in-memory replicas. Blocks. */
+    void reopen(int number, Path directory, EngineConfig engine, Wiring wiring) {
+        NodeHost host = NodeHost.open(config(number, directory, engine, wiring).build());
+        hosts.set(number, host);
+        exchangeAddresses();
+        StateMachineFactory factory = inMemory();
+        if (!host.groups().startAll(group -> factory).isEmpty()) {
+            throw new IllegalStateException("not every replica of " + hostId(number) + " has started");
+        }
+    }
+
     /** Size on disk of the log stores of all hosts. */
     long fileBytes() {
         return hosts.stream().mapToLong(host -> host.info().store().fileBytes()).sum();
@@ -185,16 +204,24 @@ final class Cluster implements Target, AutoCloseable {
     }
 
     private void openHosts(Path directory, int count, EngineConfig engine, Wiring wiring) {
-        Map<String, String> addresses = new TreeMap<>();
         for (int i = 0; i < count; i++) {
-            String hostId = hostId(i);
-            NodeHostConfig.Builder config = NodeHostConfig.builder(
-                            DEPLOYMENT, hostId, directory.resolve(hostId), wiring.logDb(), wiring.transport())
-                    .listenAddress("127.0.0.1:0")
-                    .engine(engine);
-            NodeHost host = metrics == null ? NodeHost.open(config.build()) : metrics.open(hostId, config);
-            hosts.add(host);
-            addresses.put(hostId, host.localAddress());
+            NodeHostConfig.Builder config = config(i, directory, engine, wiring);
+            hosts.add(metrics == null ? NodeHost.open(config.build()) : metrics.open(hostId(i), config));
+        }
+        exchangeAddresses();
+    }
+
+    private static NodeHostConfig.Builder config(int number, Path directory, EngineConfig engine, Wiring wiring) {
+        String hostId = hostId(number);
+        return NodeHostConfig.builder(DEPLOYMENT, hostId, directory.resolve(hostId), wiring.logDb(), wiring.transport())
+                .listenAddress("127.0.0.1:0")
+                .engine(engine);
+    }
+
+    private void exchangeAddresses() {
+        Map<String, String> addresses = new TreeMap<>();
+        for (int i = 0; i < hosts.size(); i++) {
+            addresses.put(hostId(i), hosts.get(i).localAddress());
         }
         hosts.forEach(host -> host.setAddresses(addresses));
     }

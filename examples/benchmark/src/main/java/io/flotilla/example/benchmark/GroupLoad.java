@@ -1,16 +1,12 @@
 package io.flotilla.example.benchmark;
 
 import java.util.concurrent.atomic.AtomicLong;
-import org.HdrHistogram.Histogram;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One group under load: who leads it, and what it answered. Answers are counted per replica that gave them, because one replica completes the
  * requests of a group one after the other: so nothing here is shared by two writers, and the count costs next to nothing.
  */
 final class GroupLoad {
-    private static final long MAX_MICROS = 120_000_000L;
-    private static final int DIGITS = 3;
     private static final int SEQUENCE_BYTES = 8;
 
     /** What one replica answered; written by the thread that completes its requests. */
@@ -19,18 +15,6 @@ final class GroupLoad {
         private long completed;
         /** Those of the measured interval. */
         private long measured;
-        /** Latencies of the measured interval, in microseconds; made at the first one. */
-        private @Nullable Histogram micros;
-
-        private void record(long latencyNs) {
-            Histogram histogram = micros;
-            if (histogram == null) {
-                histogram = new Histogram(MAX_MICROS, DIGITS);
-                micros = histogram;
-            }
-            measured++;
-            histogram.recordValue(Math.min(Math.max(1, latencyNs / 1000), MAX_MICROS));
-        }
     }
 
     private final int number;
@@ -78,13 +62,11 @@ final class GroupLoad {
         return payload;
     }
 
-    /** Counts an answer. {@code latencyNs} is negative outside the measured interval. */
-    void completed(int replica, long latencyNs) {
+    /** Counts an answer. */
+    void completed(int replica, boolean measured) {
         Answers mine = answers[replica];
         mine.completed++;
-        if (latencyNs >= 0) {
-            mine.record(latencyNs);
-        }
+        mine.measured += measured ? 1 : 0;
     }
 
     /** Requests completed since the load began. Exact once the load has ended. */
@@ -103,19 +85,5 @@ final class GroupLoad {
             sum += each.measured;
         }
         return sum;
-    }
-
-    /** Adds the measured latencies to {@code sum}. Only once the load has ended. */
-    void addLatenciesTo(Histogram sum) {
-        for (Answers each : answers) {
-            if (each.micros != null) {
-                sum.add(each.micros);
-            }
-        }
-    }
-
-    /** An empty histogram of the shape that {@link #addLatenciesTo} wants. */
-    static Histogram emptyHistogram() {
-        return new Histogram(MAX_MICROS, DIGITS);
     }
 }

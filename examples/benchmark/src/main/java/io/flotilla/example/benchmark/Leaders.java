@@ -1,10 +1,14 @@
 package io.flotilla.example.benchmark;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Waits for leaders, and puts them where the load wants them. */
 final class Leaders {
     private static final int POLL_MS = 2;
+    /** Polling many groups must not take the processor from them. */
+    private static final int GROUPS_PER_POLL_MS = 200;
+
     private static final int MOVE_AGAIN_MS = 1000;
 
     private Leaders() {}
@@ -27,6 +31,7 @@ final class Leaders {
     static int spread(Target target, int groups, long timeoutMs) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         long[] askAgainNs = new long[groups];
+        CompletableFuture<?>[] moves = new CompletableFuture<?>[groups];
         while (true) {
             int elsewhere = 0;
             long now = System.nanoTime();
@@ -37,16 +42,16 @@ final class Leaders {
                     continue;
                 }
                 elsewhere++;
-                if (leader >= 0 && (askAgainNs[g] == 0 || now > askAgainNs[g])) {
+                if (leader >= 0 && (moves[g] == null || (moves[g].isDone() && now > askAgainNs[g]))) {
                     askAgainNs[g] = now + TimeUnit.MILLISECONDS.toNanos(MOVE_AGAIN_MS);
                     // A refusal is not an error here: the group is looked at again below.
-                    var unused = target.moveLeader(g, wanted).exceptionally(refusal -> null);
+                    moves[g] = target.moveLeader(g, wanted).exceptionally(refusal -> null);
                 }
             }
             if (elsewhere == 0 || now > deadline) {
                 return elsewhere;
             }
-            Thread.sleep(POLL_MS);
+            Thread.sleep(POLL_MS + groups / GROUPS_PER_POLL_MS);
         }
     }
 }

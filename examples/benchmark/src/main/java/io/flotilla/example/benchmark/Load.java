@@ -23,6 +23,7 @@ final class Load implements AutoCloseable {
     private final Target target;
     private final GroupLoad[] groups;
     private final boolean reading;
+    private final Latencies latencies = new Latencies();
     private final LongAdder errors = new LongAdder();
     private final AtomicLong leaderChanges = new AtomicLong();
     private final AtomicInteger openSlots = new AtomicInteger();
@@ -93,10 +94,6 @@ final class Load implements AutoCloseable {
         return reading;
     }
 
-    boolean isMeasuring() {
-        return measuring;
-    }
-
     boolean isStopped() {
         return stopped;
     }
@@ -125,13 +122,17 @@ final class Load implements AutoCloseable {
         return groups.length;
     }
 
-    /** Latencies of the measured interval over all groups, in microseconds. Only once the load has ended. */
+    /** The latencies that were measured since the last call, in microseconds. */
     Histogram latencies() {
-        Histogram sum = GroupLoad.emptyHistogram();
-        for (GroupLoad group : groups) {
-            group.addLatenciesTo(sum);
+        return latencies.take();
+    }
+
+    void completed(GroupLoad group, int replica, long latencyNs) {
+        boolean measured = measuring;
+        group.completed(replica, measured);
+        if (measured) {
+            latencies.record(latencyNs);
         }
-        return sum;
     }
 
     void failed(Throwable error) {

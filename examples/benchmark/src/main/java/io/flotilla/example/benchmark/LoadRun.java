@@ -1,8 +1,10 @@
 package io.flotilla.example.benchmark;
 
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.HdrHistogram.Histogram;
 
 /** One closed-loop measurement of a cluster whose leaders are in place. */
@@ -54,12 +56,14 @@ final class LoadRun {
         long changesBefore = load.leaderChanges();
         long fsyncsBefore = fsyncs.getAsLong();
         long roundsBefore = quorumRounds.getAsLong();
+        Map<String, Long> countersBefore = target.counters();
         FlightRecording recording = FlightRecording.begin(options.recording());
         Meter before = Meter.read(ancestor(options.directory()));
         load.measure(true);
         Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds()));
         load.measure(false);
         Meter after = Meter.read(ancestor(options.directory()));
+        Map<String, Long> countersAfter = target.counters();
         long fsyncCount = fsyncs.getAsLong() - fsyncsBefore;
         long rounds = roundsBefore < 0 ? -1 : quorumRounds.getAsLong() - roundsBefore;
         recording.end();
@@ -72,6 +76,7 @@ final class LoadRun {
             line.put("last_error", load.lastError());
         }
         putCosts(before, after, Math.max(1, measured(load)), line);
+        putCounts(countersBefore, countersAfter, Math.max(1, measured(load)), line);
         line.put("fsyncs", fsyncCount).put("quorum_rounds", rounds < 0 ? null : rounds);
     }
 
@@ -94,7 +99,15 @@ final class LoadRun {
                 .put("group_ops_max", most);
     }
 
-    private static void putCosts(Meter before, Meter after, long ops, JsonLine line) {
+    /** Puts the work of all replicas per operation. Unlike times, these counts hardly depend on the machine. */
+    static void putCounts(Map<String, Long> before, Map<String, Long> after, long ops, JsonLine line) {
+        ToLongFunction<String> growth = name -> after.getOrDefault(name, 0L) - before.getOrDefault(name, 0L);
+        line.put("steps_per_op", (double) growth.applyAsLong("protocol_steps") / ops)
+                .put("messages_per_op", (double) growth.applyAsLong("messages_sent") / ops)
+                .put("elections", growth.applyAsLong("campaigns"));
+    }
+
+    static void putCosts(Meter before, Meter after, long ops, JsonLine line) {
         double cpuNanos = after.cpuNanos() - before.cpuNanos();
         double seconds = after.secondsSince(before);
         line.put("cpu_us_per_op", cpuNanos / 1e3 / ops)

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param groups number of groups, each with three replicas
  * @param payloadBytes of every proposal
  * @param window requests outstanding per group
+ * @param rate requests per second of an open loop; 0 for a closed loop
+ * @param zipf the open loop picks groups by Zipf's law instead of uniformly
  * @param warmupSeconds load before the measurement; over its first half the window is opened
  * @param seconds of measurement
  * @param stepWorkers per host
@@ -30,6 +32,8 @@ record Options(
         int groups,
         int payloadBytes,
         int window,
+        int rate,
+        boolean zipf,
         int warmupSeconds,
         int seconds,
         int stepWorkers,
@@ -47,6 +51,8 @@ record Options(
               --groups=48         groups, each with three replicas
               --payload=16        bytes of a proposal
               --window=256        requests outstanding per group
+              --rate=0            requests per second of an open loop, in place of the window; 0 for a closed loop
+              --distribution=uniform   how the open loop picks groups: uniform or zipf
               --warmup=20         seconds of load before the measurement (idle: without load)
               --seconds=10        seconds of measurement
               --step-workers=1    protocol threads per host
@@ -78,6 +84,8 @@ record Options(
                 flags.number("groups", 48, 1, 1_000_000),
                 flags.number("payload", 16, 0, 1 << 20),
                 flags.number("window", 256, 1, 1 << 20),
+                flags.number("rate", 0, 0, 100_000_000),
+                !flags.choice("distribution", "uniform", "zipf"),
                 flags.number("warmup", 20, 0, 3600),
                 flags.number("seconds", 10, 1, 3600),
                 flags.number("step-workers", 1, 1, 64),
@@ -97,6 +105,12 @@ record Options(
         if (options.sessions && options.window > Limits.SESSION_WINDOW) {
             throw new IllegalArgumentException(
                     "--sessions=true needs a --window of at most " + Limits.SESSION_WINDOW + ", not " + options.window);
+        }
+        if (options.rate > 0 && workload == Workload.IDLE) {
+            throw new IllegalArgumentException("--rate needs the write or read workload, not idle");
+        }
+        if (options.zipf && options.rate == 0) {
+            throw new IllegalArgumentException("--distribution=zipf needs an open loop; set --rate");
         }
         if (options.lease && workload != Workload.READ) {
             throw new IllegalArgumentException("--lease=true needs the read workload, not " + workload.label());

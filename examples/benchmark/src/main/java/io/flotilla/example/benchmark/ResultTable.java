@@ -29,6 +29,7 @@ public final class ResultTable {
             Path page = Path.of(arguments[2]);
             Files.writeString(page, replaceIn(Files.readString(page), table));
             Files.writeString(page.resolveSibling(ResultChart.FILE), ResultChart.render(rows, results));
+            Files.writeString(page.resolveSibling(GroupsChart.FILE), GroupsChart.render(rows, results));
         } else {
             System.out.print(table);
         }
@@ -40,7 +41,7 @@ public final class ResultTable {
                         "| Workload | Figure | Default | Tuned | Best peer | Default ÷ peer | Tuned ÷ peer |\n")
                 .append("| --- | --- | ---: | ---: | ---: | ---: | ---: |\n");
         Set<String> machines = new TreeSet<>();
-        for (Row row : rows) {
+        for (Row row : rows.stream().filter(each -> !GroupsChart.shows(each)).toList()) {
             RowResults found = RowResults.read(results, row);
             if (!found.runs().isEmpty()) {
                 append(out, row, found);

@@ -73,14 +73,11 @@ public final class ScaleBench {
 
     private Cluster open() {
         transports.clear();
-        Wiring real = Wiring.real();
-        EngineConfig engine = EngineConfig.forThisMachine();
         return Cluster.open(
-                directory, Target.REPLICAS, engine, new Wiring(real.logDb(), (deployment, host, address, clock) -> {
-                    Transport transport = real.transport().create(deployment, host, address, clock);
-                    transports.add(transport);
-                    return transport;
-                }));
+                directory,
+                Target.REPLICAS,
+                EngineConfig.forThisMachine(),
+                Wiring.real().collectingTransports(transports));
     }
 
     private void firstStart() throws InterruptedException {

@@ -72,7 +72,7 @@ final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
     /** Counts an answer; false if the slot was parked because of it. */
     private boolean settle(long nowNs, @Nullable Throwable error) {
         if (error == null) {
-            group.completed(replica, load.isMeasuring() ? nowNs - issuedNs : -1);
+            load.completed(group, replica, nowNs - issuedNs);
             return true;
         }
         load.failed(error);

@@ -43,7 +43,7 @@ final class SnapshotRun {
 
     /** What was measured of writes under one circumstance, in one interval or several. */
     private static final class Writes {
-        private final Histogram latencies = GroupLoad.emptyHistogram();
+        private final Histogram latencies = Latencies.emptyHistogram();
         private long cpuNanos;
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.example.benchmark;
 
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** What the load needs of a cluster of three replicas per group. Groups and replicas are counted from 0. Thread safe. */
@@ -18,6 +19,11 @@ interface Target {
 
     /** Asks the group to be led by another replica; completes when it is, or exceptionally. */
     CompletableFuture<?> moveLeader(int group, int toReplica);
+
+    /** The engine's counters, summed over all hosts; empty if there are none. */
+    default Map<String, Long> counters() {
+        return Map.of();
+    }
 
     /** Commands that one replica's state machine has applied. */
     long applied(int group, int replica);

@@ -34,6 +34,19 @@ final class ResultTableTest {
     }
 
     @Test
+    void busyRowsAreDrawnInsteadOfListed(@TempDir Path results) throws IOException {
+        List<Row> rows = Row.parse(
+                List.of("busy-1 | write | 1 | 16 | 1 | one | ops", "busy-2000 | write | 2000 | 16 | 1 | many | ops"));
+        Files.write(
+                results.resolve("busy-1.jsonl"),
+                List.of(line("flotilla-default", 500, 1), line("dragonboat-pebble", 100, 1)));
+        Files.write(results.resolve("busy-2000.jsonl"), List.of(line("flotilla-default", 1_000, 1)));
+
+        assertThat(ResultTable.render(rows, results)).doesNotContain("many");
+        assertThat(GroupsChart.render(rows, results)).contains(">2,000<", "points='50,175 660,60'", "points='50,267'");
+    }
+
+    @Test
     void machineStandsBelowTheTable(@TempDir Path results) throws IOException {
         write(
                 results,
@@ -89,7 +102,7 @@ final class ResultTableTest {
     void committedRowsAreReadable() throws IOException {
         Path rows = Path.of(System.getProperty("project.basedir"), "rows.txt");
         assertThat(Row.parse(Files.readAllLines(rows)))
-                .hasSize(21)
+                .hasSize(27)
                 .extracting(Row::id)
                 .doesNotHaveDuplicates();
     }
