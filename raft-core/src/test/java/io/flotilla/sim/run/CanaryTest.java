@@ -44,7 +44,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A simulator that cannot fail proves nothing: here a store, a network, a clock or a machine breaks one promise of its port, and that must be noticed. */
 class CanaryTest {
     private static final long EVENTS = 20_000;
-    private static final long SEEDS = 10;
+    /** The search ends at the first seed that notices. Some faults need a contested election, which few seeds have. */
+    private static final long SEEDS = 60;
 
     /**
      * A world with one broken promise.
