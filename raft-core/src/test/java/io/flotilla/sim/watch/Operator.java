@@ -8,7 +8,9 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
@@ -29,8 +31,8 @@ public final class Operator {
     /** In this life, a replica was stopped after the log store had failed. */
     private boolean stoppedOnFailedStore;
 
-    /** Groups that are recorded as quarantined, and that nobody has resumed. */
-    private final Set<Long> recorded = new TreeSet<>();
+    /** By group: the replica that is recorded as quarantined, and that nobody has resumed. A successor starts clean. */
+    private final Map<Long, Long> recorded = new TreeMap<>();
 
     private boolean resumesInPlace = true;
 
@@ -84,7 +86,7 @@ public final class Operator {
         }
         boolean takesPart =
                 !out && !info.role().equals("waiting") && !info.role().equals("failed");
-        if (takesPart && recorded.contains(group)) {
+        if (takesPart && recorded.getOrDefault(group, 0L) == info.replicaId()) {
             throw world.violated(Invariant.LOUD_DAMAGE, "nobody has resumed a replica that takes part: " + info);
         }
         if (host.disk().failedNs() > SETTLES_WITHIN_NS && !stoppedOnFailedStore) {
@@ -126,6 +128,7 @@ public final class Operator {
     /** Its machine of a group has just thrown; after {@code delayNs} the replica is stopped. */
     public void onMachineThrew(long group, long delayNs) {
         threw.add(group);
+        long replica = host.replicaOf(group);
         NodeHost node = host.node();
         long sinceNs = world.nowNs();
         world.after(delayNs, () -> {
@@ -139,7 +142,7 @@ public final class Operator {
                         !goesOn,
                         Invariant.LOUD_DAMAGE,
                         host + " goes on with group " + group + " although its machine threw");
-                recorded.add(group);
+                recorded.put(group, replica);
             }
             var stopped = node.stopReplica(group);
             host.mustEnd(stopped, SETTLES_WITHIN_NS, "the stop of group " + group);
