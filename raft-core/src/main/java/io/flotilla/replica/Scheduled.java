@@ -18,7 +18,9 @@ public abstract class Scheduled {
         /** On-disk state machines that wait for their sync. */
         SYNC(16),
         /** Replicas that had no leader at the last removal probe. */
-        LEADERLESS(32);
+        LEADERLESS(32),
+        /** Suspended replicas that keep a timer for their callers. */
+        SUSPENDED_WITH_TIMER(64);
 
         private final int bit;
 

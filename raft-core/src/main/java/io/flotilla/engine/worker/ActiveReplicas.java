@@ -328,8 +328,8 @@ public final class ActiveReplicas {
         }
     }
 
-    /** The timers that belong to no replica here. */
+    /** The timers that neither an awake replica nor a caller of a suspended one needs. */
     public int timersLeftOver() {
-        return Math.max(0, replicaTimers.count() - byGroup.size());
+        return Math.max(0, replicaTimers.count() - replicas.size());
     }
 }

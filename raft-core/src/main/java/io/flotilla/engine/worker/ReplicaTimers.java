@@ -39,6 +39,7 @@ final class ReplicaTimers {
     private final Admission admission;
     private final TimerWheel wheel;
     private final List<Replica> fired = new ArrayList<>();
+    private int suspendedTimers;
 
     ReplicaTimers(Timers timers, ActiveReplicas groups, Admission admission) {
         this.timers = timers;
@@ -47,8 +48,9 @@ final class ReplicaTimers {
         this.wheel = new TimerWheel(timers.nowNs());
     }
 
+    /** The number of timers, without those that suspended replicas keep for their callers. */
     int count() {
-        return wheel.count();
+        return wheel.count() - suspendedTimers;
     }
 
     long nextDueNs() {
@@ -118,6 +120,9 @@ final class ReplicaTimers {
         if (atNs < replica.timerDeadlineNs()) {
             disarm(replica);
             wheel.add(replica, atNs);
+            if (!replica.sleep().isAwake() && replica.setListed(WorkList.SUSPENDED_WITH_TIMER, true)) {
+                suspendedTimers++;
+            }
         }
     }
 
@@ -136,6 +141,7 @@ final class ReplicaTimers {
     private void disarm(Replica replica) {
         if (replica.timerDeadlineNs() != Long.MAX_VALUE) {
             wheel.remove(replica);
+            suspendedTimers -= replica.setListed(WorkList.SUSPENDED_WITH_TIMER, false) ? 1 : 0;
         }
     }
 
@@ -143,7 +149,7 @@ final class ReplicaTimers {
     int run(Timers.Tasks worker) {
         // Collected first, because handling a timer arms and cancels others.
         wheel.expire(timers.nowNs(), owner -> {
-            wheel.remove(owner);
+            disarm((Replica) owner);
             fired.add((Replica) owner);
         });
         int count = fired.size();

@@ -9,6 +9,7 @@ import io.flotilla.sim.World;
 import io.flotilla.sim.check.GroupFacts;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.sim.check.ReplicaFacts;
+import java.util.Set;
 
 /**
  * {@link Invariant#NO_VAIN_WORK}: who cannot lead does not go on saying that it does. Not one that no quorum can have been heard by for a few election timeouts (thesis §6.2), nor one whose
@@ -60,7 +61,7 @@ final class Leaders {
                         Invariant.NO_VAIN_WORK, host + " leads although its log store has failed: " + info);
             }
             if (hangs
-                    && info.membership().voters().size() > 1
+                    && !info.membership().voters().keySet().equals(Set.of(info.replicaId()))
                     && couldOthersLead(world, host, info.groupId(), sinceNs)) {
                 throw world.violated(Invariant.NO_VAIN_WORK, host + " leads although its log store hangs: " + info);
             }

@@ -31,7 +31,7 @@ public final class Operator {
     /** In this life, a replica was stopped after the log store had failed. */
     private boolean stoppedOnFailedStore;
 
-    /** By group: the replica that is recorded as quarantined, and that nobody has resumed. A successor starts clean. */
+    /** By group: the replica that is recorded as quarantined, and that nobody has resumed. 0 if its id is unknown. */
     private final Map<Long, Long> recorded = new TreeMap<>();
 
     private boolean resumesInPlace = true;
@@ -86,7 +86,8 @@ public final class Operator {
         }
         boolean takesPart =
                 !out && !info.role().equals("waiting") && !info.role().equals("failed");
-        if (takesPart && recorded.getOrDefault(group, 0L) == info.replicaId()) {
+        Long quarantined = recorded.get(group);
+        if (takesPart && quarantined != null && (quarantined == 0 || quarantined == info.replicaId())) {
             throw world.violated(Invariant.LOUD_DAMAGE, "nobody has resumed a replica that takes part: " + info);
         }
         if (host.disk().failedNs() > SETTLES_WITHIN_NS && !stoppedOnFailedStore) {
