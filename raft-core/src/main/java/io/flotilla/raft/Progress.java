@@ -124,7 +124,7 @@ final class Progress {
     }
 
     boolean wasHeardSince(long sinceNs, long lastIndex) {
-        return heardAtNs - sinceNs >= 0 || isVouchedFor(lastIndex);
+        return heardAtNs - sinceNs >= 0 || isAliveByPulses(lastIndex);
     }
 
     /** Whether it has neither answered nor asked for heartbeats since then. */
@@ -138,7 +138,7 @@ final class Progress {
         return liveness;
     }
 
-    /** @param aliveNs when the pulses last vouched for it */
+    /** @param aliveNs when its pulses last showed that it was alive */
     void setLiveness(Liveness next, long lastIndex, long aliveNs) {
         creditPulses(lastIndex, aliveNs);
         if (next == Liveness.PULSES || next == Liveness.HEARTBEATS) {
@@ -158,13 +158,13 @@ final class Progress {
     }
 
     /** Whether its silence means nothing, because it supports this leader and has answered everything. */
-    private boolean isVouchedFor(long lastIndex) {
+    private boolean isAliveByPulses(long lastIndex) {
         return liveness == Liveness.PULSES && !owesAnswer(lastIndex);
     }
 
-    /** Counts it as heard until now, if the pulses vouch for it. Call before it is given something to answer. */
+    /** Counts it as heard until now, if only its pulses are expected. Call before it is given something to answer. */
     void creditPulses(long lastIndex, long nowNs) {
-        if (isVouchedFor(lastIndex)) {
+        if (isAliveByPulses(lastIndex)) {
             heardAtNs = nowNs;
             inSyncAtNs = nowNs;
             progressAtNs = nowNs;
@@ -180,7 +180,7 @@ final class Progress {
 
     /** Whether a broken connection cannot have lost anything. */
     boolean isUpToDate(long lastIndex) {
-        return isVouchedFor(lastIndex) && state == State.REPLICATE;
+        return isAliveByPulses(lastIndex) && state == State.REPLICATE;
     }
 
     /** Whether only heartbeat rounds can bring it back to normal replication. */
@@ -230,7 +230,7 @@ final class Progress {
     }
 
     boolean isInSyncSince(long sinceNs, long lastIndex) {
-        return inSyncAtNs - sinceNs >= 0 || isVouchedFor(lastIndex);
+        return inSyncAtNs - sinceNs >= 0 || isAliveByPulses(lastIndex);
     }
 
     boolean isCurrentSince(long sinceNs) {

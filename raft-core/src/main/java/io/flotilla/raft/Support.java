@@ -78,7 +78,7 @@ public final class Support {
     /**
      * Sets how this leader knows that a member is alive. Does nothing on other replicas.
      *
-     * @param aliveNs when the pulses last vouched for the member, if they did until now
+     * @param aliveNs when the member's pulses last showed that it was alive, if it was supporting until now
      */
     public void setLiveness(long member, Liveness liveness, long aliveNs, long nowNs) {
         Progress progress = progress(member);

@@ -150,8 +150,8 @@ public final class Replica extends Scheduled {
             return false;
         }
         if (raft.leaderId() == 0 && message.kind().isFromLeader()) {
-            hosts = hosts.moved(
-                    message.from(), fromHost); // a faulty host must not keep the leader out by using its id first
+            // A faulty host must not keep the leader out by using its id first.
+            hosts = hosts.moved(message.from(), fromHost);
         }
         String host = hostOf(message.from(), fromHost);
         return fromHost.equals(host) && hosts.isStore(message.from(), fromStore, isFirstStore);

@@ -40,8 +40,8 @@ final class Snapshots {
     /** So much log is kept in any case; behind a longer snapshot as much as that has, since a member that takes longer than the group to write as much never catches up. */
     private static final long SERVING_BYTES = 256L << 20;
 
-    /** A shorter log is never worth a snapshot for the sake of the host's heap. */
-    private static final int MIN_BLOCKS = 256;
+    /** The log is compared with its share of the host's blocks each time that it has grown by this many. */
+    private static final int BLOCKS_PER_CHECK = 256;
 
     private static final int MAX_DOUBLINGS = 5;
     private static final int MAX_CALLERS = 1024;
@@ -82,6 +82,8 @@ final class Snapshots {
 
     /** The blocks that were applied since the last snapshot began. */
     private int blocks;
+
+    private boolean tooManyBlocks;
 
     private int failures;
     private long notBeforeNs;
@@ -167,7 +169,12 @@ final class Snapshots {
 
     /** So many blocks were applied. */
     void onApplied(int count) {
+        int before = blocks;
         blocks = (int) Math.min(Integer.MAX_VALUE, (long) blocks + count);
+        if (blocks / BLOCKS_PER_CHECK != before / BLOCKS_PER_CHECK) {
+            // The log store keeps an index entry per block on the heap, so many busy groups cannot all have long logs.
+            tooManyBlocks = dueEntries != Long.MAX_VALUE && blocks >= part(services.logBlocksPerReplica(), share());
+        }
         kept.onApplied(feed.appliedIndex(), feed.appliedBytes());
     }
 
@@ -251,6 +258,7 @@ final class Snapshots {
         callers.clear();
         wanted = false;
         blocks = 0;
+        tooManyBlocks = false;
         underWay = task;
         saving = true;
         feed.hold(true);
@@ -267,15 +275,8 @@ final class Snapshots {
         SnapshotRecord last = handle.snapshot();
         long bytes = feed.appliedBytes() - savedBytes;
         long entries = feed.appliedIndex() - (last == null ? 0 : last.index());
-        return (bytes >= dueBytes || entries >= dueEntries || hasTooManyBlocks())
+        return (bytes >= dueBytes || entries >= dueEntries || tooManyBlocks)
                 && (last == null || bytes >= last.length() / 2);
-    }
-
-    /** The log store keeps an index entry per block on the heap, so thousands of busy groups cannot all have long logs. */
-    private boolean hasTooManyBlocks() {
-        return blocks >= MIN_BLOCKS
-                && dueEntries != Long.MAX_VALUE
-                && blocks >= part(services.logBlocksPerReplica(), share());
     }
 
     /** The state is captured: updates go on. */

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** Something that a caller waits for. Goes to the step worker of its group through that worker's request inbox. */
-public sealed interface Request permits TimedRequest, DistantProposal, ForwardedProposal {
+public sealed interface Request permits TimedRequest, RoutedProposal {
     long groupId();
 
     /** What a caller allows, in nanoseconds: at least 0, and no more than {@link Limits#MAX_TIMEOUT}. */

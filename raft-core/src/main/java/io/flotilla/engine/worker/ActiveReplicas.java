@@ -33,7 +33,7 @@ public final class ActiveReplicas {
     private static final int CACHED_REPLICAS = 32;
 
     /** With more awake replicas than this, each is maintained only as often as logs are compacted. */
-    private static final int CROWD = 1024;
+    private static final int MANY_AWAKE = 1024;
 
     private final Timers timers;
     private final Admission admission;
@@ -157,12 +157,12 @@ public final class ActiveReplicas {
 
     /** The number of status periods between two maintenance calls for a replica. */
     int maintenancePeriods() {
-        return replicas.size() > CROWD ? Timers.COMPACTION_PERIODS : 1;
+        return replicas.size() > MANY_AWAKE ? Timers.COMPACTION_PERIODS : 1;
     }
 
     /** Whether a maintenance call that happens now includes compaction. */
     public boolean isCompactionDue() {
-        return replicas.size() > CROWD || timers.isCompactionPeriod();
+        return replicas.size() > MANY_AWAKE || timers.isCompactionPeriod();
     }
 
     /** The awake replica at {@code place}. */
@@ -221,9 +221,9 @@ public final class ActiveReplicas {
         return !touched.isEmpty();
     }
 
-    /** Calls {@link #act} early in a crowd, while the replicas that have had an input are still in the cache. */
+    /** Calls {@link #act} early if many replicas are awake, while those that have had an input are still in the cache. */
     public void actIfMany() {
-        if (touched.size() >= CACHED_REPLICAS && replicas.size() > CROWD) {
+        if (touched.size() >= CACHED_REPLICAS && replicas.size() > MANY_AWAKE) {
             act();
         }
     }
@@ -313,9 +313,9 @@ public final class ActiveReplicas {
         }
     }
 
-    /** Adds the pending work of the awake replicas. In a crowd, it is estimated from a sample of bounded size. */
+    /** Adds the pending work of the awake replicas. If many are awake, it is estimated from a sample of bounded size. */
     public void tell(Gauges gauges) {
-        int stride = 1 + (replicas.size() - 1) / CROWD;
+        int stride = 1 + (replicas.size() - 1) / MANY_AWAKE;
         Backlog load = (name, amount) -> gauges.add(name, stride * amount);
         for (int i = Math.floorMod(sampleStart++, stride); i < replicas.size(); i += stride) {
             Replica replica = replicas.get(i);

@@ -34,7 +34,8 @@ public final class Leaders {
     private final ArrayDeque<Replica> regular = new ArrayDeque<>();
     private final ArrayDeque<Replica> paced = new ArrayDeque<>();
 
-    private boolean crowded;
+    /** Busy leaders send heartbeats only as often as idle ones. */
+    private boolean sendsFewer;
 
     Leaders(ActiveReplicas groups, Timers timers, int pacedRounds) {
         this.groups = groups;
@@ -63,7 +64,7 @@ public final class Leaders {
     /** Sends the heartbeats of one interval. Paced rounds go round robin, so their cost does not grow with the groups. */
     void beat() {
         // Many leaders that need heartbeats mean a mass election or many older hosts. More heartbeats would only queue.
-        crowded = regular.size() > pacedRounds;
+        sendsFewer = regular.size() > pacedRounds;
         beat(regular, WorkList.REGULAR_HEARTBEATS, Heartbeats.REGULAR, Integer.MAX_VALUE);
         beat(paced, WorkList.PACED_HEARTBEATS, Heartbeats.PACED, pacedRounds);
     }
@@ -73,7 +74,7 @@ public final class Leaders {
         for (int left = queue.size(); left > 0 && rounds < maxRounds; left--) {
             Replica leader = queue.remove();
             leader.setListed(list, false);
-            if (neededBy(leader) == kind && !leader.isResting(timers.nowNs(), crowded)) {
+            if (neededBy(leader) == kind && !leader.isResting(timers.nowNs(), sendsFewer)) {
                 rounds++;
                 groups.input(leader, HEARTBEAT_DUE);
                 // Only a whole timeout of silence starts an election, so an idle leader sends three rounds in that

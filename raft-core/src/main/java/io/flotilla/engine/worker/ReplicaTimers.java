@@ -181,7 +181,9 @@ final class ReplicaTimers {
         }
         if (isRunning(replica) && replica.maintenanceDueNs <= nowNs) {
             long notBeforeNs = timers.toClockNs(worker.maintain(replica));
-            replica.maintenanceDueNs = notBeforeNs > nowNs ? notBeforeNs : nextMaintenanceNs(replica, nowNs);
+            if (isRunning(replica)) { // it may have fallen asleep
+                replica.maintenanceDueNs = notBeforeNs > nowNs ? notBeforeNs : nextMaintenanceNs(replica, nowNs);
+            }
         }
         arm(replica);
     }
