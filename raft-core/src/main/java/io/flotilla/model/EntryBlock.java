@@ -1,8 +1,7 @@
 package io.flotilla.model;
 
-import java.nio.ByteOrder;
+import java.util.Objects;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * The unit of the log: consecutive entries of one group and term in one byte range. The in-memory log, the store, the
@@ -66,23 +65,23 @@ public final class EntryBlock {
      * @throws CorruptBlockException if verification fails; the message gives the actual and expected values
      */
     public static EntryBlock parse(byte[] bytes, int offset, int available, long groupUid) {
-        UnsafeBuffer buffer = new UnsafeBuffer(bytes, offset, available);
-        int length = BlockCheck.structure(buffer, available);
-        int crc = buffer.getInt(CRC_OFFSET, ByteOrder.LITTLE_ENDIAN);
+        Objects.checkFromIndexSize(offset, available, bytes.length);
+        int length = BlockCheck.structure(bytes, offset, available);
+        int crc = BlockCheck.intAt(bytes, offset + CRC_OFFSET);
         int expected = checksum(bytes, offset, length, groupUid);
         if (crc != expected) {
             throw new CorruptBlockException("block checksum is " + Integer.toHexString(crc) + ", expected "
                     + Integer.toHexString(expected) + " (first index "
-                    + buffer.getLong(FIRST_INDEX_OFFSET, ByteOrder.LITTLE_ENDIAN) + ", groupUid "
+                    + BlockCheck.longAt(bytes, offset + FIRST_INDEX_OFFSET) + ", groupUid "
                     + Long.toHexString(groupUid) + ")");
         }
         return new EntryBlock(
                 bytes,
                 offset,
                 length,
-                buffer.getInt(ENTRY_COUNT_OFFSET, ByteOrder.LITTLE_ENDIAN),
-                buffer.getLong(FIRST_INDEX_OFFSET, ByteOrder.LITTLE_ENDIAN),
-                buffer.getLong(TERM_OFFSET, ByteOrder.LITTLE_ENDIAN));
+                BlockCheck.intAt(bytes, offset + ENTRY_COUNT_OFFSET),
+                BlockCheck.longAt(bytes, offset + FIRST_INDEX_OFFSET),
+                BlockCheck.longAt(bytes, offset + TERM_OFFSET));
     }
 
     /** The checksum of a whole block whose bytes begin at {@code offset}; the stored checksum itself is left out. */

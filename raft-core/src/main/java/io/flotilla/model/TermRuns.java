@@ -24,6 +24,8 @@ public final class TermRuns {
 
     private long lastIndex;
     private long lastTerm;
+    /** Where the last of the further runs begins; 0 without one. */
+    private long lastRunStart;
 
     /** Creates an empty log that starts after entry {@code (index, term)}; {@code (0, 0)} for a new log. */
     public TermRuns(long index, long term) {
@@ -40,6 +42,7 @@ public final class TermRuns {
         copy.count = count;
         copy.lastIndex = lastIndex;
         copy.lastTerm = lastTerm;
+        copy.lastRunStart = lastRunStart;
         return copy;
     }
 
@@ -63,8 +66,8 @@ public final class TermRuns {
         if (index < start || index > lastIndex) {
             return -1;
         }
-        // The ends are asked for with every write, and need no look at the array.
-        return index == start ? startTerm : index == lastIndex ? lastTerm : term(runOf(index));
+        // Every write asks for the last run, which needs no look at the array.
+        return index >= lastRunStart ? lastTerm : term(runOf(index));
     }
 
     /** The largest index at or below {@code index} whose term is at most {@code term}; never below {@code firstIndex - 1}. */
@@ -108,15 +111,17 @@ public final class TermRuns {
             startTerm = term(run);
             System.arraycopy(runs, run * STRIDE, runs, 0, (count - run) * STRIDE);
             count -= run;
+            lastRunStart = count == 0 ? 0 : lastRunStart;
         }
         start = index;
     }
 
     private void truncateFrom(long index) {
-        while (count > 0 && start(count) >= index) {
+        while (lastRunStart >= index) {
             count--;
+            lastRunStart = count == 0 ? 0 : start(count);
+            lastTerm = term(count);
         }
-        lastTerm = term(count);
         lastIndex = Math.min(lastIndex, index - 1);
     }
 
@@ -127,6 +132,7 @@ public final class TermRuns {
         runs[count * STRIDE] = first;
         runs[count * STRIDE + 1] = term;
         count++;
+        lastRunStart = first;
         lastTerm = term;
     }
 

@@ -220,6 +220,9 @@ final class InMemoryLog {
     private int positionOf(long index) {
         int low = head;
         int high = end - 1;
+        if (blocks[high].firstIndex() <= index) {
+            return high; // the usual case, which reads no older block
+        }
         while (low < high) {
             int middle = (low + high + 1) >>> 1;
             if (blocks[middle].firstIndex() <= index) {
@@ -234,13 +237,15 @@ final class InMemoryLog {
     /** Moves the blocks to the front when half of the array is free, else doubles it. */
     private void makeRoom() {
         int live = end - head;
-        int capacity = Math.max(INITIAL_BLOCKS, live > blocks.length / 2 ? blocks.length * 2 : blocks.length);
-        EntryBlock[] newBlocks = new EntryBlock[capacity];
-        long[] newWriteIds = new long[capacity];
-        System.arraycopy(blocks, head, newBlocks, 0, live);
-        System.arraycopy(writeIds, head, newWriteIds, 0, live);
-        blocks = newBlocks;
-        writeIds = newWriteIds;
+        if (blocks.length == 0 || live > blocks.length / 2) {
+            int capacity = Math.max(INITIAL_BLOCKS, blocks.length * 2);
+            blocks = Arrays.copyOfRange(blocks, head, head + capacity);
+            writeIds = Arrays.copyOfRange(writeIds, head, head + capacity);
+        } else {
+            System.arraycopy(blocks, head, blocks, 0, live);
+            System.arraycopy(writeIds, head, writeIds, 0, live);
+            Arrays.fill(blocks, live, end, null);
+        }
         idle -= head;
         durable -= head;
         written -= head;

@@ -117,8 +117,10 @@ final class ApplyFeed {
             task.low = applied + 1;
             task.high = task.low;
         }
-        task.lookups.addAll(lookups);
-        lookups.clear();
+        if (!lookups.isEmpty()) {
+            task.lookups.addAll(lookups);
+            lookups.clear();
+        }
         busy = true;
         services.apply(task);
         return true;

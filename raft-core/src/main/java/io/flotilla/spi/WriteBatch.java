@@ -53,7 +53,9 @@ public final class WriteBatch {
         for (int i = 0; i < later.removals.size(); i++) {
             remove(later.removals.get(i));
         }
-        writes.addAll(later.writes);
+        for (int i = 0; i < later.writes.size(); i++) {
+            writes.add(later.writes.get(i)); // addAll would copy them twice
+        }
         records.addAll(later.records);
     }
 
