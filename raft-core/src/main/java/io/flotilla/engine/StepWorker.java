@@ -120,7 +120,7 @@ public final class StepWorker implements EngineAgent {
         EngineConfig config = context.config();
         this.timers = new Timers(config, context.clock().nanoTime());
         this.admission = new Admission(inbox, timers, context.limits().groupsInProgress());
-        this.groups = new ActiveReplicas(timers, admission, context.limits().pacedRounds());
+        this.groups = new ActiveReplicas(timers, admission, context.limits());
         this.outbound = new Outbound(context.transport());
         this.userCode = new CallbackExecutor(context.completions(), context.applyPool(), config.applyWithStep());
         PendingForwards forwards = new PendingForwards(number, context.random().nextLong());
@@ -341,7 +341,8 @@ public final class StepWorker implements EngineAgent {
         if (request.deadlineNs() - timers.nowNs() <= 0 && !(request instanceof DelayRequest)) {
             userCode.refuse(request, Admission.timedOut(request));
         } else if (request instanceof ForwardedProposal forwarded) {
-            if (groups.find(request.groupId(), forwarded.groupUid()) != null) {
+            Replica leader = groups.find(request.groupId(), forwarded.groupUid());
+            if (leader != null && leader.failure() == null) {
                 place(forwarded.proposal());
             } else {
                 userCode.refuse(request, new FlotillaException.NoLeader(request.groupId()));

@@ -149,8 +149,8 @@ public final class Replica extends Scheduled {
         if (message.to() != key.replicaId()) {
             return false;
         }
-        if (raft.leaderId() == 0 && message.kind().isFromLeader()) {
-            // A faulty host must not keep the leader out by using its id first.
+        if (raft.leaderId() == 0) {
+            // A faulty host must not keep a leader or a candidate out by using its id first.
             hosts = hosts.moved(message.from(), fromHost);
         }
         String host = hostOf(message.from(), fromHost);

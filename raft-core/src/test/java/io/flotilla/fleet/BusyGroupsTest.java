@@ -26,7 +26,13 @@ class BusyGroupsTest {
 
     private static InternalLimits limits(int pacedRounds, int groupsInProgress, long logBlocks) {
         return new InternalLimits(
-                Limits.MAX_MESSAGE_BYTES, Limits.MAX_SESSIONS, pacedRounds, groupsInProgress, logBlocks, true);
+                Limits.MAX_MESSAGE_BYTES,
+                Limits.MAX_SESSIONS,
+                pacedRounds,
+                groupsInProgress,
+                PRODUCTION.manyAwake(),
+                logBlocks,
+                true);
     }
 
     private void keepWriting(NodeHost host, long group) {

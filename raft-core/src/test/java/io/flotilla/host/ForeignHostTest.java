@@ -88,6 +88,55 @@ class ForeignHostTest {
     }
 
     @Test
+    void aForgedReplicaIdDoesNotKeepTheRealLeaderOut() throws TransportException {
+        Forgery forgery = forgeTheIdOfANewLeader();
+        SimGroups sim = forgery.sim;
+        sim.cluster.runFor(3_000);
+
+        sim.cluster.heal();
+        sim.cluster.runFor(5_000);
+
+        assertThat(sim.host(forgery.absent).leader(1).hostId()).isEqualTo("h5");
+    }
+
+    @Test
+    void aForgedReplicaIdDoesNotKeepTheOnlyCandidateOut() throws TransportException {
+        Forgery forgery = forgeTheIdOfANewLeader();
+        SimGroups sim = forgery.sim;
+        String formerLeader = "h" + forgery.formerLeader;
+        sim.cluster.partition(List.of("h" + (forgery.absent % 3 + 1)), List.of(formerLeader, "h5"));
+        var unused = sim.propose(5, 1, "makes the log of h5 the longest");
+        sim.cluster.runFor(100);
+        sim.cluster.crash(formerLeader);
+        sim.cluster.runFor(5_000);
+
+        sim.cluster.heal();
+        sim.cluster.runFor(60_000);
+
+        assertThat(sim.host(forgery.absent).leader(1).hostId()).isEqualTo("h5");
+    }
+
+    private record Forgery(SimGroups sim, long formerLeader, long absent) {}
+
+    /** Replica 4 on h5 joins and leads while a founder is cut off. That founder first hears of it from h4. */
+    private static Forgery forgeTheIdOfANewLeader() throws TransportException {
+        SimGroups sim = new SimGroups(new Stage(5, 85, EngineConfig.DEFAULT.withApplyWithStep(true)), 1);
+        sim.startAll();
+        sim.awaitReady();
+        sim.cluster.start("h5").startReplica(GroupConfig.joining(1), CounterMachine.factory());
+        sim.cluster.runFor(1_000); // the other hosts learn its store
+        long leader = sim.leaderOf(1, 1);
+        long absent = leader % 3 + 1;
+        sim.cluster.partition(List.of("h" + absent), List.of("h" + leader, "h" + (absent % 3 + 1), "h5"));
+        sim.await(sim.host(leader).addMember(1, "h5", "h5:1", SimGroups.TIMEOUT));
+        sim.await(sim.host(leader).transferLeadership(1, 4, SimGroups.TIMEOUT));
+        long groupUid = GroupUid.of(
+                "sim", 1, GroupConfig.founding(1, 1, SimGroups.FOUNDERS).foundingMembership());
+        send(stranger(sim), absent, new Heartbeat(1, groupUid, 4, absent, 0, 0, 0));
+        return new Forgery(sim, leader, absent);
+    }
+
+    @Test
     void aRequestOfAnotherHostMakesOneHopAndNamesTheIncarnationOfTheGroup() throws TransportException {
         SimGroups sim = besideAnother(82);
         long leader = sim.leaderOf(1, 1);

@@ -10,6 +10,7 @@ import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
+import io.flotilla.spi.Transport.ConnectionInfo;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,6 +89,7 @@ public final class Drainer {
     public void repeat() {
         if (draining) {
             announce();
+            queueSleepingLeaders();
             handOver();
         }
     }
@@ -97,7 +99,7 @@ public final class Drainer {
         if (waiters.isEmpty()) {
             return;
         }
-        if (handOver() || forwarder.isServing() || forwarder.received() != received) {
+        if (handOver() || queueSleepingLeaders() || forwarder.isServing() || forwarder.received() != received) {
             busyAtNs = timers.nowNs();
             received = forwarder.received();
         }
@@ -149,6 +151,31 @@ public final class Drainer {
             }
         }
         return inFlight > 0 || !queued.isEmpty();
+    }
+
+    /** Queues the leaders that fell asleep after a failed transfer, or while no host could take them. Returns whether any waits. */
+    private boolean queueSleepingLeaders() {
+        if (queued.isEmpty() && groups.suspended() > 0) {
+            Map<String, ConnectionInfo> connections = peers.transport().connections();
+            for (Replica replica : groups.all()) {
+                if (!replica.sleep().isAwake() && leads(replica) && hasCandidate(replica, connections)) {
+                    queued.add(replica);
+                }
+            }
+        }
+        return !queued.isEmpty();
+    }
+
+    private boolean hasCandidate(Replica leader, Map<String, ConnectionInfo> connections) {
+        for (String host : leader.raft().membership().voters().values()) {
+            ConnectionInfo connection = connections.get(host);
+            if (connection != null
+                    && connection.connected()
+                    && !peers.pins().loads().isDraining(host, timers.nowNs())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean leads(Replica replica) {

@@ -12,16 +12,24 @@ import org.jspecify.annotations.Nullable;
  * @param maxSessions replaces {@link Limits#MAX_SESSIONS}
  * @param pacedRounds per step worker: the paced heartbeat rounds in one interval, the leadership transfers in progress, and the elections in progress for which callers wait
  * @param groupsInProgress the groups of a step worker that may work on requests at the same time
+ * @param manyAwake the awake replicas of a step worker above which it maintains them less often and runs them in batches
  * @param logBlocks the log blocks that the awake in-memory groups of a host share before they take snapshots
  * @param support whether awake groups may rely on pulses; without it, a host behaves like release {@code a30804b1}
  */
 public record InternalLimits(
-        int maxMessageBytes, int maxSessions, int pacedRounds, int groupsInProgress, long logBlocks, boolean support) {
+        int maxMessageBytes,
+        int maxSessions,
+        int pacedRounds,
+        int groupsInProgress,
+        int manyAwake,
+        long logBlocks,
+        boolean support) {
     public static final InternalLimits PRODUCTION =
-            new InternalLimits(Limits.MAX_MESSAGE_BYTES, Limits.MAX_SESSIONS, 256, 1024, 4 << 20, true);
+            new InternalLimits(Limits.MAX_MESSAGE_BYTES, Limits.MAX_SESSIONS, 256, 1024, 1024, 4 << 20, true);
 
     public InternalLimits withSupport(boolean value) {
-        return new InternalLimits(maxMessageBytes, maxSessions, pacedRounds, groupsInProgress, logBlocks, value);
+        return new InternalLimits(
+                maxMessageBytes, maxSessions, pacedRounds, groupsInProgress, manyAwake, logBlocks, value);
     }
 
     /** Implemented by the simulator's {@link AgentRunner}. */

@@ -2,6 +2,7 @@ package io.flotilla.engine.worker;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.model.LocalInput;
 import io.flotilla.raft.Backlog;
 import io.flotilla.raft.ProtocolError;
@@ -29,11 +30,11 @@ public final class ActiveReplicas {
         void on(Replica replica, T argument, long nowNs);
     }
 
-    /** So many replicas fit the processor's cache between their input and their action. */
-    private static final int CACHED_REPLICAS = 32;
-
     /** With more awake replicas than this, each is maintained only as often as logs are compacted. */
-    private static final int MANY_AWAKE = 1024;
+    private final int manyAwake;
+
+    /** So many replicas fit the processor's cache between their input and their action: 32 in production. */
+    private final int cachedReplicas;
 
     private final Timers timers;
     private final Admission admission;
@@ -50,12 +51,13 @@ public final class ActiveReplicas {
     private @Nullable Replica lastFound;
     private int sampleStart;
 
-    /** @param pacedRounds the paced heartbeat rounds per heartbeat interval */
-    public ActiveReplicas(Timers timers, Admission admission, int pacedRounds) {
+    public ActiveReplicas(Timers timers, Admission admission, InternalLimits limits) {
+        this.manyAwake = limits.manyAwake();
+        this.cachedReplicas = Math.max(1, manyAwake / 32);
         this.timers = timers;
         this.admission = admission;
         this.replicaTimers = new ReplicaTimers(timers, this, admission);
-        this.leaders = new Leaders(this, timers, pacedRounds);
+        this.leaders = new Leaders(this, timers, limits.pacedRounds());
     }
 
     public Admission admission() {
@@ -157,12 +159,12 @@ public final class ActiveReplicas {
 
     /** The number of status periods between two maintenance calls for a replica. */
     int maintenancePeriods() {
-        return replicas.size() > MANY_AWAKE ? Timers.COMPACTION_PERIODS : 1;
+        return replicas.size() > manyAwake ? Timers.COMPACTION_PERIODS : 1;
     }
 
     /** Whether a maintenance call that happens now includes compaction. */
     public boolean isCompactionDue() {
-        return replicas.size() > MANY_AWAKE || timers.isCompactionPeriod();
+        return replicas.size() > manyAwake || timers.isCompactionPeriod();
     }
 
     /** The awake replica at {@code place}. */
@@ -223,7 +225,7 @@ public final class ActiveReplicas {
 
     /** Calls {@link #act} early if many replicas are awake, while those that have had an input are still in the cache. */
     public void actIfMany() {
-        if (touched.size() >= CACHED_REPLICAS && replicas.size() > MANY_AWAKE) {
+        if (touched.size() >= cachedReplicas && replicas.size() > manyAwake) {
             act();
         }
     }
@@ -315,7 +317,7 @@ public final class ActiveReplicas {
 
     /** Adds the pending work of the awake replicas. If many are awake, it is estimated from a sample of bounded size. */
     public void tell(Gauges gauges) {
-        int stride = 1 + (replicas.size() - 1) / MANY_AWAKE;
+        int stride = Math.max(1, (replicas.size() + manyAwake - 1) / manyAwake);
         Backlog load = (name, amount) -> gauges.add(name, stride * amount);
         for (int i = Math.floorMod(sampleStart++, stride); i < replicas.size(); i += stride) {
             Replica replica = replicas.get(i);

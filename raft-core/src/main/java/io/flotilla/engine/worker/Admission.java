@@ -29,7 +29,6 @@ public final class Admission {
 
     private static final long OVERLOAD_NS = 500_000_000L;
     private static final int PERIODS_PER_SECOND = 4;
-    private static final int MIN_QUEUE = 1024;
     private static final int MAX_QUEUE = 1 << 17;
 
     private record Queued(Request request, long sinceNs) {}
@@ -131,6 +130,7 @@ public final class Admission {
                 forwarded -= request instanceof ForwardedProposal ? 1 : 0;
                 return late.add(request);
             });
+            limitInbox();
         }
         return late;
     }
@@ -179,7 +179,7 @@ public final class Admission {
         rate = (rate + (taken - takenBeforePeriod) * PERIOD_NS / elapsedNs) / 2;
         takenBeforePeriod = taken;
         if (waitNs() >= OVERLOAD_NS) {
-            limit = (int) Math.min(MAX_QUEUE, Math.max(Math.max(MIN_QUEUE, replicas), rate * PERIODS_PER_SECOND));
+            limit = (int) Math.min(MAX_QUEUE, Math.max(Math.max(maxInProgress, replicas), rate * PERIODS_PER_SECOND));
         }
     }
 
@@ -200,6 +200,10 @@ public final class Admission {
             backlog.add(new Queued(request, timers.nowNs()));
             earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
         }
+        limitInbox();
+    }
+
+    private void limitInbox() {
         if (waitNs() < OVERLOAD_NS / 2) {
             limit = MAX_QUEUE;
         }

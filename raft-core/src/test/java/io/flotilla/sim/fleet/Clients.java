@@ -5,6 +5,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.Limits;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.sim.check.Invariant;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -74,14 +75,19 @@ final class Clients {
                 },
                 failure -> {
                     group.history.onFailed(commandId, failure);
-                    // The load is far below every limit but that of a full disk.
                     cluster.require(
-                            !(failure instanceof FlotillaException.Busy)
-                                    || String.valueOf(failure.getMessage()).contains("disk"),
+                            !(failure instanceof FlotillaException.Busy busy) || isExpected(busy),
                             Invariant.BOUNDED,
                             () -> host + " refuses a proposal: " + failure.getMessage());
                     then.accept(failure);
                 });
+    }
+
+    /** The load is far below every limit but that of a full disk, unless the run has lowered the limit of admission. */
+    private boolean isExpected(FlotillaException.Busy refusal) {
+        String reason = String.valueOf(refusal.getMessage());
+        boolean lowered = cluster.settings.limits().groupsInProgress() < InternalLimits.PRODUCTION.groupsInProgress();
+        return reason.contains("disk") || (lowered && reason.contains("request queue"));
     }
 
     private byte[] command(long commandId) {

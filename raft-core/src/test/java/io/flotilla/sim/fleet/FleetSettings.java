@@ -56,6 +56,7 @@ record FleetSettings(
                 (int) numbers.pick(2, 4, Limits.MAX_SESSIONS),
                 (int) numbers.pick(16, 256),
                 (int) numbers.pick(2, 1024),
+                (int) numbers.pick(1, 1024, 1024),
                 numbers.pick(1, 4 << 20),
                 true);
         return new FleetSettings(
