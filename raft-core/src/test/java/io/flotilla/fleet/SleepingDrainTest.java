@@ -28,7 +28,7 @@ class SleepingDrainTest {
         groups.stage.setDelays(200);
         groups.stage.crash("h3");
 
-        CompletableFuture<List<Long>> left = groups.stage.host("h1").drain(Duration.ofSeconds(120));
+        CompletableFuture<List<Long>> left = groups.stage.host("h1").drain(Duration.ofMinutes(2));
         groups.until(left::isDone, 120_000);
 
         assertThat(left.join()).isEmpty();
