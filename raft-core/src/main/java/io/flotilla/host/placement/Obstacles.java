@@ -74,11 +74,15 @@ final class Obstacles {
         List<ClusterView.Replica> members = new ArrayList<>();
         for (ClusterView.Replica replica : group.replicas()) {
             Duration blockedFor = Duration.ZERO;
+            Member member = new Member(group.groupId(), replica.hostId());
+            Long knownSinceNs = blockedSinceNs.get(member);
             if (!replica.problem().isEmpty()) {
-                Member member = new Member(group.groupId(), replica.hostId());
-                long sinceNs = blockedSinceNs.getOrDefault(member, nowNs);
+                long sinceNs = knownSinceNs == null ? nowNs : knownSinceNs;
                 blocked.put(member, sinceNs);
                 blockedFor = Duration.ofNanos(nowNs - sinceNs);
+            } else if (knownSinceNs != null && replica.state() == null) {
+                // A host reports no problem while it handles another invitation, which may fail too.
+                blocked.put(member, knownSinceNs);
             }
             members.add(new ClusterView.Replica(
                     replica.hostId(),
