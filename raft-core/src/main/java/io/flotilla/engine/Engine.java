@@ -28,6 +28,7 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.MemoryBudget;
@@ -356,16 +357,17 @@ public final class Engine {
         return memory;
     }
 
-    /** Hands over a proposal for a group that has no replica here, which goes to a host that has one; false, and it is not, if too much is under way. Any thread. */
-    public boolean offerDistant(Proposal proposal, @Nullable String toHost) {
+    /** Queues a proposal or call that another host serves. Returns null, or the reason why it is refused. Any thread. */
+    public @Nullable FlotillaException offerDistant(Proposal proposal, @Nullable String toHost) {
         if (!proposal.chargeTo(distantProposals)) {
-            return false;
+            return new FlotillaException.Busy(
+                    "too many host calls, and proposals for groups without a replica here, are in flight; back off");
         }
-        boolean taken = worker(workerOf(proposal.groupId())).offer(new DistantProposal(proposal, toHost));
-        if (!taken) {
-            proposal.release();
+        if (worker(workerOf(proposal.groupId())).offer(new DistantProposal(proposal, toHost))) {
+            return null;
         }
-        return taken;
+        proposal.release();
+        return Inbox.full();
     }
 
     public PeerIncarnations pins() {

@@ -79,9 +79,9 @@ public final class HostCallRouter implements HostCalls {
 
     private CompletableFuture<ProposalResult> send(String hostId, byte[] payload, long timeoutNs) {
         Proposal call = new Proposal(CARRIER_GROUP, GroupCall.HOST_KIND, payload, timeoutNs, Routing.LOCAL_ONLY, 0);
-        if (!engine.offerDistant(call, hostId)) {
-            call.completeExceptionally(
-                    new FlotillaException.Busy("too many requests to other hosts are in flight; back off"));
+        FlotillaException refusal = engine.offerDistant(call, hostId);
+        if (refusal != null) {
+            call.completeExceptionally(refusal);
         }
         return call.exceptionally(cause -> {
             throw cause instanceof FlotillaException.LeadershipLost lost

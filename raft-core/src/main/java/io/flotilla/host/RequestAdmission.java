@@ -79,10 +79,7 @@ public final class RequestAdmission {
             if (proposal.routing() == Routing.LOCAL_ONLY) {
                 return noReplica(proposal.groupId());
             }
-            return engine.offerDistant(proposal, null)
-                    ? null
-                    : new FlotillaException.Busy(
-                            "too many proposals are in flight for groups that have no replica on this host; back off");
+            return engine.offerDistant(proposal, null);
         }
         if (engine.isStoreFull()) {
             return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
