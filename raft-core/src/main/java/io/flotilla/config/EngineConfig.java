@@ -21,7 +21,8 @@ import io.flotilla.FlotillaException;
  * @param stuckAfterMs milliseconds, at least 1, after which a call into user code is reported as STUCK and its thread
  *     is replaced, up to {@link Limits#MAX_REPLACED_THREADS}
  * @param maxBytesInMemory the limit on bytes of unapplied proposals across all groups, at least 2 MiB; further
- *     proposals fail with {@link FlotillaException.Busy}
+ *     proposals fail with {@link FlotillaException.Busy}. The limits on other log entries, received frames and cached
+ *     results derive from it; together they take up to four times this much heap
  * @param hibernation whether groups rely on the liveness of hosts in place of heartbeats, and sleep when idle; a
  *     group sleeps only if all its hosts allow it
  * @param maxElections the limit on concurrent elections per step worker, at least 1; other groups wait for their turn,
@@ -122,9 +123,14 @@ public record EngineConfig(
                 true);
     }
 
-    /** Returns {@link #forProcessors} for the processors of this JVM. A host uses it unless it is given other settings. */
+    /**
+     * Returns {@link #forProcessors} for the processors of this JVM, with an eighth of its maximum heap as {@code
+     * maxBytesInMemory}, from 4 MiB to 256 MiB. A host uses it unless it is given other settings.
+     */
     public static EngineConfig forThisMachine() {
-        return forProcessors(Runtime.getRuntime().availableProcessors());
+        long share = Runtime.getRuntime().maxMemory() / 8;
+        return forProcessors(Runtime.getRuntime().availableProcessors())
+                .withMaxBytesInMemory(Math.max(4L << 20, Math.min(DEFAULT.maxBytesInMemory, share)));
     }
 
     /**

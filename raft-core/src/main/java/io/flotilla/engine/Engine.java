@@ -30,8 +30,8 @@ import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.replica.Completions;
-import io.flotilla.replica.MemoryBudget;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.DistantProposal;
@@ -142,7 +142,7 @@ public final class Engine {
         this.stores =
                 new RollbackDetector(this, transport, identity, store.records(), processIncarnation, clock.nanoTime());
         this.logWriter = new LogWriter(store, clock, this::reportAll, stores, metrics);
-        this.logReader = new LogReader(store);
+        this.logReader = new LogReader(store, clock);
         EngineConfig engine = config.engine();
         this.memory = new MemoryBudget(engine.maxBytesInMemory());
         this.distantProposals = new ProposalLimit(MAX_DISTANT_BYTES, memory);

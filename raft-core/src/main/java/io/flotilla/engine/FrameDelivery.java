@@ -90,7 +90,7 @@ record FrameDelivery(
             return;
         }
         if (memberChecks.isAuthentic(replica, message, batch)) {
-            if (!hibernation.onMessage(replica, message)) {
+            if (!groups.hasRoomFor(replica, message) || !hibernation.onMessage(replica, message)) {
                 return;
             }
             groups.guarded(replica, message, Replica::onMessage);

@@ -21,6 +21,7 @@ import io.flotilla.engine.routing.RemoteGroupRouter;
 import io.flotilla.engine.routing.RequestForwarder;
 import io.flotilla.engine.runtime.AgentHandle;
 import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.snapshot.SnapshotFetcher;
 import io.flotilla.engine.snapshot.SnapshotSaves;
 import io.flotilla.engine.snapshot.SnapshotSender;
@@ -88,7 +89,7 @@ public final class StepWorker implements EngineAgent {
     private final int number;
     private final EngineContext context;
     private final Counters counters = new Counters();
-    private final Inbox inbox = new Inbox();
+    private final Inbox inbox;
     private final Timers timers;
     private final ActiveReplicas groups;
     private final Outbound outbound;
@@ -118,9 +119,10 @@ public final class StepWorker implements EngineAgent {
         this.number = number;
         this.context = context;
         EngineConfig config = context.config();
+        this.inbox = new Inbox(MemoryShares.inboundFrames(config));
         this.timers = new Timers(config, context.clock().nanoTime());
         this.admission = new Admission(inbox, timers, context.limits().groupsInProgress());
-        this.groups = new ActiveReplicas(timers, admission, context.limits());
+        this.groups = new ActiveReplicas(timers, admission, config, context.limits());
         this.outbound = new Outbound(context.transport());
         this.userCode = new CallbackExecutor(context.completions(), context.applyPool(), config.applyWithStep());
         PendingForwards forwards = new PendingForwards(number, context.random().nextLong());

@@ -160,7 +160,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public void readRange(Replica replica, Update.RangeWanted range) {
-        context.logReader().submit(replica, range, inbox);
+        context.logReader().submit(replica, range, inbox, groups.memory());
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.replica.ReplicaHandle;
@@ -39,8 +40,10 @@ public final class MachineOpener {
     private final Path scratch;
 
     private final int maxSessions;
+    private final MemoryBudget resultMemory;
 
-    MachineOpener(SnapshotStorage snapshots, Path scratch, int maxSessions) {
+    MachineOpener(SnapshotStorage snapshots, Path scratch, int maxSessions, MemoryBudget resultMemory) {
+        this.resultMemory = resultMemory;
         this.maxSessions = maxSessions;
         this.snapshots = snapshots;
         this.scratch = scratch;
@@ -62,7 +65,8 @@ public final class MachineOpener {
                 return recover(key, machine, snapshot, stop);
             }
             long commandIndex = machine.open(stop);
-            return new ReplicaMachine(machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions);
+            return new ReplicaMachine(
+                    machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions, resultMemory);
         } catch (Throwable e) { // whatever user code throws
             if (machine != null) {
                 close(key, machine);
@@ -111,7 +115,8 @@ public final class MachineOpener {
                 throw unavailable(which + "does not match the stored file: " + header, null);
             }
             recover(key, machine, reader, stop);
-            ReplicaMachine recovered = new ReplicaMachine(machine, header.index(), header.commandIndex(), maxSessions);
+            ReplicaMachine recovered =
+                    new ReplicaMachine(machine, header.index(), header.commandIndex(), maxSessions, resultMemory);
             if (header.membership().membership().features().supports(GroupFeatures.SESSIONS)) {
                 recovered.restoreSessions(recovered.decodeSessions(header.sessions()), header.index());
             }

@@ -13,6 +13,7 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Invitation;
 import io.flotilla.model.EntryBlock;
@@ -26,6 +27,7 @@ import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.raft.InitialState;
@@ -72,7 +74,8 @@ public final class ReplicaStarter {
         this.machines = new MachineOpener(
                 engine.snapshots(),
                 config.directory().resolve("recovering"),
-                InternalLimits.of(config.agentRunner()).maxSessions());
+                InternalLimits.of(config.agentRunner()).maxSessions(),
+                new MemoryBudget(MemoryShares.sessionResults(config.engine())));
         if (catalog.anyJoined()) {
             engine.onJoined();
         }

@@ -9,6 +9,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  * parsed. Not thread safe.
  */
 public final class EntryCursor {
+    private static final byte[] NO_BYTES = {};
+
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
     private int position;
     private int end;
@@ -23,6 +25,13 @@ public final class EntryCursor {
         end = block.offset() + block.length();
         index = block.firstIndex() - 1;
         payloadLength = 0;
+    }
+
+    /** Drops the reference to the block, so that a cursor that is kept does not keep the block on the heap. */
+    public void release() {
+        buffer.wrap(NO_BYTES);
+        position = 0;
+        end = 0;
     }
 
     /** Moves to the next entry; false after the last. */

@@ -67,6 +67,11 @@ final class InMemoryLog {
         return bytes - idleBytes;
     }
 
+    /** Bytes of all blocks. */
+    long bytes() {
+        return bytes;
+    }
+
     boolean hasUnwritten() {
         return written < end;
     }

@@ -220,6 +220,24 @@ public final class RaftNode {
         raft.log().memory().shrink();
     }
 
+    /** The bytes of entries in memory. A leader's unapplied entries do not count, because they count as proposals. */
+    public long heldBytes() {
+        InMemoryLog memory = raft.log().memory();
+        return role() == RoleKind.LEADER ? memory.bytes() - memory.neededBytes() : memory.bytes();
+    }
+
+    /** The lowest index in memory; {@code lastIndex() + 1} if there is none. */
+    public long firstIndexInMemory() {
+        return raft.log().memory().firstIndex();
+    }
+
+    /** Removes the committed and durable entries from memory. They are read from the log store when they are needed. */
+    public void evictEntries() {
+        raft.log()
+                .memory()
+                .trim(raft.log().applied(), Long.MAX_VALUE, 0, raft.log().applyTo(), 0);
+    }
+
     /** Whether this leader would change anything on learning that the member is unreachable. */
     public boolean isStreamingTo(long member) {
         Progress progress =

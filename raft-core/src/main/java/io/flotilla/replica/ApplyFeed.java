@@ -24,6 +24,9 @@ final class ApplyFeed {
     /** Most entries in one piece of work: what a turn of an apply thread is bounded by. */
     private static final long MAX_ENTRIES = 16_384;
 
+    /** A task takes no further block once it has this many bytes. */
+    private static final long MAX_TASK_BYTES = 4 << 20;
+
     private static final int READ_BYTES = 1 << 20;
 
     private final Replica replica;
@@ -38,6 +41,9 @@ final class ApplyFeed {
 
     /** Of blocks that are applied to their end, in this run. */
     private long appliedBytes;
+
+    /** The bytes of the blocks in the running task. */
+    private long taskBytes;
 
     private boolean busy;
     /** Nothing is applied or synced, only looked up. */
@@ -61,6 +67,15 @@ final class ApplyFeed {
 
     long appliedIndex() {
         return applied;
+    }
+
+    /** The bytes of the blocks that are here and no longer in the log's memory. */
+    long heldBytes() {
+        long bytes = busy && applied + 1 < raft.firstIndexInMemory() ? taskBytes : 0;
+        for (int i = 0; i < fromStore.size(); i++) {
+            bytes += fromStore.get(i).length();
+        }
+        return bytes;
     }
 
     /** Length of the log that was applied in this run. */
@@ -107,6 +122,7 @@ final class ApplyFeed {
             return false;
         }
         ApplyTask task = task();
+        taskBytes = 0;
         if (syncs) {
             syncWanted = false;
             task.syncOnly = true;
@@ -155,6 +171,7 @@ final class ApplyFeed {
             }
             return false;
         }
+        high = Math.min(high, limitBytes(task.blocks) + 1);
         task.low = low;
         task.high = high;
         replica.requests().proposals().take(low, high, task.batches);
@@ -165,6 +182,18 @@ final class ApplyFeed {
                             task.batches.get(i).measuredNs());
         }
         return true;
+    }
+
+    /** Removes the blocks beyond {@link #MAX_TASK_BYTES}, and returns the last index of the others. */
+    private long limitBytes(List<EntryBlock> blocks) {
+        int count = 0;
+        while (count < blocks.size() && taskBytes < MAX_TASK_BYTES) {
+            taskBytes += blocks.get(count++).length();
+        }
+        if (count < blocks.size()) {
+            blocks.subList(count, blocks.size()).clear();
+        }
+        return blocks.get(count - 1).lastIndex();
     }
 
     /** The work came back without failure; true if anything was applied. */

@@ -126,6 +126,16 @@ public final class ApplyTask implements ReplicaMachine.Results {
     }
 
     @Override
+    public boolean isAwaited(long index) {
+        for (ProposalBatch batch : batches) {
+            if (batch.firstIndex() <= index && index <= batch.lastIndex()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
     public void onSkipped(long index, @Nullable ProposalResult first, @Nullable FlotillaException cause) {
         ProposalBatch batch = batchOf(index);
         if (batch != null) {

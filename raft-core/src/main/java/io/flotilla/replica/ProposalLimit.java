@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.request.MemoryLimit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -15,6 +16,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * </pre>
  */
 public final class ProposalLimit implements MemoryLimit {
+    /** The unit in which replicas borrow, in bytes. Small, so that the budget is enough for very many busy groups. */
+    static final long PORTION_BYTES = 1 << 10;
+
     private static final int BYTES_BITS = 37;
     private static final long BYTES_MASK = (1L << BYTES_BITS) - 1;
     private static final long ONE_PORTION = 1L << BYTES_BITS;
@@ -91,7 +95,7 @@ public final class ProposalLimit implements MemoryLimit {
     }
 
     private boolean take(long count) {
-        boolean lent = memory.take(count * MemoryBudget.PORTION_BYTES);
+        boolean lent = memory.take(count * PORTION_BYTES);
         if (lent) {
             state.addAndGet(count * ONE_PORTION);
         }
@@ -103,7 +107,7 @@ public final class ProposalLimit implements MemoryLimit {
         long kept = kept(before);
         while (kept < before / ONE_PORTION) {
             if (state.compareAndSet(before, (kept * ONE_PORTION) | (before & BYTES_MASK))) {
-                memory.give((before / ONE_PORTION - kept) * MemoryBudget.PORTION_BYTES);
+                memory.give((before / ONE_PORTION - kept) * PORTION_BYTES);
                 return;
             }
             before = state.get();
@@ -116,10 +120,10 @@ public final class ProposalLimit implements MemoryLimit {
     }
 
     private static long borrowed(long state) {
-        return state / ONE_PORTION * MemoryBudget.PORTION_BYTES;
+        return state / ONE_PORTION * PORTION_BYTES;
     }
 
     private static long portions(long bytes) {
-        return (bytes + MemoryBudget.PORTION_BYTES - 1) / MemoryBudget.PORTION_BYTES;
+        return (bytes + PORTION_BYTES - 1) / PORTION_BYTES;
     }
 }

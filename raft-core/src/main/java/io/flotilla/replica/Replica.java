@@ -429,6 +429,11 @@ public final class Replica extends Scheduled {
         return requests == null ? Long.MAX_VALUE : requests.nextPollNs(nowNs, protocolNowNs);
     }
 
+    /** The bytes of log entries that it keeps on the heap, other than proposals. */
+    public long heldBytes() {
+        return failure != null ? 0 : raft.heldBytes() + feed.heldBytes();
+    }
+
     public long appliedIndex() {
         return feed.appliedIndex();
     }

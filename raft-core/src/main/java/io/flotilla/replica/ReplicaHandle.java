@@ -10,6 +10,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.rsm.ReplicaMachine;
 import java.util.SortedMap;

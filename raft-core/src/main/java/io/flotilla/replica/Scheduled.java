@@ -50,6 +50,9 @@ public abstract class Scheduled {
     /** Its applied index when it took that slot. */
     public long slotIndex;
 
+    /** The bytes of log entries that its step worker has counted for it. */
+    public long countedBytes;
+
     private byte lists;
 
     /** Notes whether the replica is on a list. Returns true if that is a change. */

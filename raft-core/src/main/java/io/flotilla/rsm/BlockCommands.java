@@ -21,6 +21,12 @@ import org.jspecify.annotations.Nullable;
 final class BlockCommands implements CommandBatch, Command {
     private static final long[] NO_RESULTS = {};
 
+    /** Stands for result data that was dropped. */
+    private static final byte[] DROPPED = {};
+
+    /** Above this many bytes of result data, the oldest that no caller waits for is dropped. */
+    private static final long MAX_DATA_BYTES = SessionResults.MAX_BYTES / 2;
+
     private final EntryCursor cursor = new EntryCursor();
     private List<EntryBlock> blocks = List.of();
     private int nextBlock;
@@ -37,14 +43,27 @@ final class BlockCommands implements CommandBatch, Command {
 
     private long[] values = NO_RESULTS;
     private byte @Nullable [] @Nullable [] data;
+    private ReplicaMachine.@Nullable Results results;
+    private long dataBytes;
+    /** The results before this position are dropped, or a caller waits for them. */
+    private int examined;
 
     /**
      * Stands before the first command within {@code [low, high)}.
      *
-     * @param keep whether anyone will ask for the results
+     * @param callers takes the results; null if no caller waits
      * @return the number of commands
      */
-    int wrap(List<EntryBlock> source, long from, long to, boolean keep, @Nullable SessionFilter filter) {
+    int wrap(
+            List<EntryBlock> source,
+            long from,
+            long to,
+            ReplicaMachine.@Nullable Results callers,
+            @Nullable SessionFilter filter) {
+        boolean keep = callers != null || filter != null;
+        results = callers;
+        dataBytes = 0;
+        examined = 0;
         sessions = filter;
         blocks = source;
         low = from;
@@ -83,6 +102,8 @@ final class BlockCommands implements CommandBatch, Command {
     /** Lets go of the blocks. */
     void release() {
         blocks = List.of();
+        cursor.release();
+        results = null;
         data = null;
     }
 
@@ -95,6 +116,12 @@ final class BlockCommands implements CommandBatch, Command {
     byte @Nullable [] data(long index) {
         byte[][] all = data;
         return all == null ? null : all[(int) (index - low)];
+    }
+
+    /** Whether the data of the result at {@code index} was dropped to save memory. */
+    @SuppressWarnings("ReferenceEquality") // a marker
+    boolean isDropped(long index) {
+        return data(index) == DROPPED;
     }
 
     @Override
@@ -156,7 +183,21 @@ final class BlockCommands implements CommandBatch, Command {
                 all = new byte @Nullable [(int) (high - low)][];
                 data = all;
             }
-            all[(int) (cursor.index() - low)] = bytes;
+            int position = (int) (cursor.index() - low);
+            all[position] = bytes;
+            dataBytes += bytes.length;
+            dropUnwanted(all, position);
+        }
+    }
+
+    /** The newest results stay, for the cache of the sessions. */
+    private void dropUnwanted(byte @Nullable [][] all, int newest) {
+        for (; dataBytes > MAX_DATA_BYTES && examined < newest; examined++) {
+            byte[] bytes = all[examined];
+            if (bytes != null) {
+                dataBytes -= bytes.length;
+                all[examined] = results != null && results.isAwaited(low + examined) ? bytes : DROPPED;
+            }
         }
     }
 

@@ -6,6 +6,7 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
@@ -31,6 +32,11 @@ public final class ReplicaMachine {
     public interface Results {
         void onResult(long index, long value, byte @Nullable [] data);
 
+        /** Whether a caller waits for the result at {@code index}. If not, {@link #onResult} may get other data. */
+        default boolean isAwaited(long index) {
+            return true;
+        }
+
         /** A session command did not run: it has the {@code first} result of a duplicate, or else a {@code failure}. */
         default void onSkipped(long index, @Nullable ProposalResult first, @Nullable FlotillaException failure) {}
     }
@@ -44,10 +50,11 @@ public final class ReplicaMachine {
     private final CompletableFuture<@Nullable Void> released = new CompletableFuture<>();
     private final StateMachineKind kind;
     private final int maxSessions;
+    private final MemoryBudget resultMemory;
     /** Reused; null until it is needed, and while the replica sleeps. */
     private @Nullable BlockCommands reused;
     /** Null until the group uses sessions. */
-    private @Nullable SessionFilter sessions;
+    private volatile @Nullable SessionFilter sessions;
 
     /** Null until the first consistency check. */
     private volatile @Nullable Markers markers;
@@ -69,7 +76,7 @@ public final class ReplicaMachine {
 
     /** @param appliedIndex what the machine holds already: a command, or nothing */
     public ReplicaMachine(ManagedStateMachine machine, long appliedIndex) {
-        this(machine, appliedIndex, appliedIndex, Limits.MAX_SESSIONS);
+        this(machine, appliedIndex, appliedIndex, Limits.MAX_SESSIONS, new MemoryBudget(Long.MAX_VALUE));
     }
 
     /**
@@ -78,8 +85,15 @@ public final class ReplicaMachine {
      * @param appliedIndex what the machine holds already
      * @param commandIndex the last command in that
      * @param maxSessions the number of sessions above which one is evicted
+     * @param resultMemory limits the cached results of sessions
      */
-    public ReplicaMachine(ManagedStateMachine machine, long appliedIndex, long commandIndex, int maxSessions) {
+    public ReplicaMachine(
+            ManagedStateMachine machine,
+            long appliedIndex,
+            long commandIndex,
+            int maxSessions,
+            MemoryBudget resultMemory) {
+        this.resultMemory = resultMemory;
         this.maxSessions = maxSessions;
         this.machine = machine;
         this.kind = machine.kind();
@@ -208,7 +222,7 @@ public final class ReplicaMachine {
         BlockCommands commands = reused == null ? new BlockCommands() : reused;
         reused = commands;
         SessionFilter filter = filterSessions(blocks, low, high);
-        if (commands.wrap(blocks, low, high, results != null || filter != null, filter) > 0) {
+        if (commands.wrap(blocks, low, high, results, filter) > 0) {
             busy = true;
             try {
                 machine.update(commands);
@@ -232,12 +246,14 @@ public final class ReplicaMachine {
     private @Nullable SessionFilter filterSessions(List<EntryBlock> blocks, long low, long high) {
         for (int i = 0; i < blocks.size(); i++) {
             if (blocks.get(i).kind() == EntryKind.SESSION) {
-                if (sessions == null) {
-                    sessions = new SessionFilter(decodeSessions(new byte[0]));
+                SessionFilter filter = sessions;
+                if (filter == null) {
+                    filter = new SessionFilter(decodeSessions(new byte[0]), resultMemory);
+                    sessions = filter;
                 }
                 sessionsChanged = true;
-                sessions.decide(blocks, low, high);
-                return sessions;
+                filter.decide(blocks, low, high);
+                return filter;
             }
         }
         return null;
@@ -246,11 +262,15 @@ public final class ReplicaMachine {
     /** Frees the buffers of the last batch. Call only while nothing is being applied. */
     public void shrink() {
         reused = null;
+        SessionFilter filter = sessions;
+        if (filter != null) {
+            filter.cache().shrink();
+        }
     }
 
     /** Sets the session table before the first apply. The entries from the applied index to {@code index} are not commands. */
     public void restoreSessions(SessionTable table, long index) {
-        sessions = new SessionFilter(table);
+        sessions = new SessionFilter(table, resultMemory);
         sessionsChanged = true;
         appliedIndex = index;
     }
@@ -262,7 +282,8 @@ public final class ReplicaMachine {
 
     /** The encoded session table at the applied index. Call only while nothing is being applied. */
     public byte[] encodeSessions() {
-        return sessions == null ? new byte[0] : sessions.table().encode();
+        SessionFilter filter = sessions;
+        return filter == null ? new byte[0] : filter.table().encode();
     }
 
     /** Returns a checkpoint if the table has changed since the last one. Call only while all commands are synced. */
@@ -378,6 +399,10 @@ public final class ReplicaMachine {
     public void close() throws Exception {
         if (closed.compareAndSet(false, true)) {
             stopping = true;
+            SessionFilter filter = sessions;
+            if (filter != null) {
+                filter.cache().close();
+            }
             takeQueuedHashes().forEach(Runnable::run);
             ManagedStateMachine open = machine;
             machine = new NoMachine(kind, "it is closed");

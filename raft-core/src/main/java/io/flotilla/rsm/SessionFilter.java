@@ -8,6 +8,7 @@ import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryCursor;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.rsm.SessionTable.Verdict;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +27,17 @@ final class SessionFilter {
     private long low;
     private long high;
 
-    SessionFilter(SessionTable table) {
+    SessionFilter(SessionTable table, MemoryBudget memory) {
         this.table = table;
-        this.cache = new SessionResults(table);
+        this.cache = new SessionResults(table, memory);
     }
 
     SessionTable table() {
         return table;
+    }
+
+    SessionResults cache() {
+        return cache;
     }
 
     /** Applies the session entries in {@code [from, to)} to the table. */
@@ -66,12 +71,13 @@ final class SessionFilter {
                 finishEntry(block, commands, results);
             }
         }
+        cursor.release();
     }
 
     private void finishEntry(EntryBlock block, BlockCommands commands, ReplicaMachine.@Nullable Results results) {
         long index = cursor.index();
         Verdict verdict = block.kind() == EntryKind.SESSION ? verdicts[(int) (index - low)] : null;
-        if (verdict == Verdict.RUN) {
+        if (verdict == Verdict.RUN && !commands.isDropped(index)) {
             cache.add(
                     sessionId(block),
                     sequence(block),

@@ -2,6 +2,7 @@ package io.flotilla.rsm;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.config.Limits;
+import io.flotilla.model.MemoryBudget;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,11 @@ import org.jspecify.annotations.Nullable;
  * whether a command runs. Owned by the thread that applies entries.
  */
 final class SessionResults {
-    private static final long MAX_BYTES = 4L << 20;
+    static final long MAX_BYTES = 4L << 20;
+
+    /** Result data up to this size per replica needs none of the host's memory, so that other groups cannot displace it. */
+    private static final long OWN_DATA_BYTES = 4L << 10;
+
     private static final long MIN_SWEEP_BYTES = 4L << 10;
     private static final int MIN_CAPACITY = 16;
     private static final int SHRINK_FACTOR = 32;
@@ -25,6 +30,7 @@ final class SessionResults {
     private static final int FIELDS = 5;
 
     private final SessionTable table;
+    private final MemoryBudget memory;
 
     /** One row per result, in log order. Every replica adds one per command, so rows are not objects. */
     private long[] rows = {};
@@ -32,9 +38,15 @@ final class SessionResults {
     private byte[] @Nullable [] rowData = {};
     private int size;
     private long bytes;
+    private long dataBytes;
     private long sweepAtBytes = MIN_SWEEP_BYTES;
+    /** What is taken from {@link #memory}. Changed under the lock, because any thread may close. */
+    private volatile long chargedBytes;
 
-    SessionResults(SessionTable table) {
+    private boolean closed;
+
+    SessionResults(SessionTable table, MemoryBudget memory) {
+        this.memory = memory;
         this.table = table;
     }
 
@@ -44,6 +56,10 @@ final class SessionResults {
         }
         if (size == rowData.length || bytes > sweepAtBytes) {
             sweep();
+            charge(dataBytes);
+        }
+        if (data != null && !makeRoom(data.length)) {
+            return;
         }
         int row = size * FIELDS;
         rows[row + SESSION] = sessionId;
@@ -52,7 +68,52 @@ final class SessionResults {
         rows[row + TERM] = term;
         rows[row + VALUE] = value;
         rowData[size] = data == null ? null : data.clone();
+        dataBytes += bytesOf(size) - OVERHEAD_BYTES;
         bytes += bytesOf(size++);
+    }
+
+    /** If the host has no memory left, the oldest data of this replica makes room. */
+    private boolean makeRoom(int length) {
+        if (charge(dataBytes + length)) {
+            return true;
+        }
+        sweep();
+        long most = chargedBytes + OWN_DATA_BYTES - length;
+        if (most >= 0) {
+            removeIf(i -> rowData[i] != null && dataBytes > most);
+        }
+        return charge(dataBytes + length);
+    }
+
+    /** Takes or returns memory so that it covers data of this length. Returns false if the host has too little. */
+    private boolean charge(long length) {
+        long wanted = Math.max(0, length - OWN_DATA_BYTES);
+        if (wanted == chargedBytes) {
+            return true;
+        }
+        synchronized (this) {
+            if (closed || (wanted > chargedBytes && !memory.take(wanted - chargedBytes))) {
+                return false;
+            }
+            memory.give(Math.max(0, chargedBytes - wanted));
+            chargedBytes = wanted;
+            return true;
+        }
+    }
+
+    /** Called before the replica sleeps. Sleeping replicas keep at most half of the host's memory from the others. */
+    void shrink() {
+        if (chargedBytes > 0 && memory.lentBytes() > memory.limitBytes() / 2) {
+            removeIf(i -> rowData[i] != null && dataBytes > OWN_DATA_BYTES);
+            charge(dataBytes);
+        }
+    }
+
+    /** Returns the memory to the host. Any thread. */
+    synchronized void close() {
+        closed = true;
+        memory.give(chargedBytes);
+        chargedBytes = 0;
     }
 
     /** Drops the results that clients have confirmed, then the oldest ones, and leaves at least half the rows free. */
@@ -73,6 +134,7 @@ final class SessionResults {
         int kept = 0;
         for (int i = 0; i < size; i++) {
             if (condition.test(i)) {
+                dataBytes -= bytesOf(i) - OVERHEAD_BYTES;
                 bytes -= bytesOf(i);
             } else {
                 System.arraycopy(rows, i * FIELDS, rows, kept * FIELDS, FIELDS);

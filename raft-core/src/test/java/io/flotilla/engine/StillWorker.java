@@ -14,8 +14,8 @@ import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SaveThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.replica.Completions;
-import io.flotilla.replica.MemoryBudget;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.request.Measurements;
 import io.flotilla.spi.Clock;
@@ -50,7 +50,7 @@ final class StillWorker {
                         random,
                         new CapturedTransport(),
                         writer,
-                        new LogReader(new InMemoryDisk().factory().open(Path.of("in-memory"))),
+                        new LogReader(new InMemoryDisk().factory().open(Path.of("in-memory")), clock),
                         pool,
                         pool,
                         new SaveThreads(1, clock),

@@ -32,6 +32,7 @@ class BusyGroupsTest {
                 groupsInProgress,
                 PRODUCTION.manyAwake(),
                 logBlocks,
+                PRODUCTION.maxLogBytes(),
                 true);
     }
 

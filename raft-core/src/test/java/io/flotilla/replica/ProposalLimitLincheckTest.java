@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.model.MemoryBudget;
 import org.jetbrains.kotlinx.lincheck.LinChecker;
 import org.jetbrains.kotlinx.lincheck.annotations.Operation;
 import org.jetbrains.kotlinx.lincheck.annotations.Param;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 public class ProposalLimitLincheckTest {
     private static final int MOST_THREADS = 16;
 
-    private final ProposalLimit limit = new ProposalLimit(8, new MemoryBudget(MemoryBudget.PORTION_BYTES));
+    private final ProposalLimit limit = new ProposalLimit(8, new MemoryBudget(ProposalLimit.PORTION_BYTES));
     /** By thread: what it admitted and did not give back. */
     private final long[] held = new long[MOST_THREADS];
 

@@ -1,9 +1,10 @@
 package io.flotilla.replica;
 
-import static io.flotilla.replica.MemoryBudget.PORTION_BYTES;
+import static io.flotilla.replica.ProposalLimit.PORTION_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.model.MemoryBudget;
 import org.junit.jupiter.api.Test;
 
 /** What a group's limit borrows of the host's budget. */

@@ -8,12 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.codec.SessionEntry;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.rsm.SessionTable.Verdict;
 import org.junit.jupiter.api.Test;
 
 class SessionResultsTest {
     private final SessionTable table = new SessionTable(new byte[0]);
-    private final SessionResults results = new SessionResults(table);
+    private final MemoryBudget memory = new MemoryBudget(16 << 20);
+    private final SessionResults results = new SessionResults(table, memory);
     private long index;
 
     @Test

@@ -1,14 +1,18 @@
 package io.flotilla.engine.log;
 
 import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.LogMemory;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Update;
 import io.flotilla.replica.Replica;
 import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
@@ -16,18 +20,27 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads old entries for lagging followers and for replay. Has a dedicated thread, because page faults can block it. */
 public final class LogReader implements EngineAgent {
-    private record Task(Replica replica, Update.RangeWanted range, Inbox owner) {}
+    private record Task(Replica replica, Update.RangeWanted range, Inbox owner, LogMemory memory) {}
+
+    private static final long RETRY_NS = 2_000_000L;
 
     private final LogDb store;
+    private final Clock clock;
     /** Bounded: a replica has at most one question per member, and one of its own, under way. */
     private final ManyToOneConcurrentLinkedQueue<Task> inbox = new ManyToOneConcurrentLinkedQueue<>();
+
+    /** The reads that wait for memory, in order, for each step worker that has any. */
+    private final List<ArrayDeque<Task>> waiting = new ArrayList<>();
+
+    private long retryAtNs = Long.MAX_VALUE;
 
     private final AtomicLong submitted = new AtomicLong();
     private final AtomicLong answered = new AtomicLong();
 
     private AgentRunner.@Nullable Running running;
 
-    public LogReader(LogDb store) {
+    public LogReader(LogDb store, Clock clock) {
+        this.clock = clock;
         this.store = store;
     }
 
@@ -36,9 +49,9 @@ public final class LogReader implements EngineAgent {
     }
 
     /** Asks for a range. By step workers. */
-    public void submit(Replica replica, Update.RangeWanted range, Inbox owner) {
+    public void submit(Replica replica, Update.RangeWanted range, Inbox owner, LogMemory memory) {
         submitted.incrementAndGet();
-        inbox.add(new Task(replica, range, owner));
+        inbox.add(new Task(replica, range, owner, memory));
         AgentRunner.Running handle = running;
         if (handle != null) {
             handle.wake();
@@ -57,10 +70,33 @@ public final class LogReader implements EngineAgent {
 
     @Override
     public int doWork() {
-        Task task = inbox.poll();
-        if (task == null) {
-            return 0;
+        for (Task task = inbox.poll(); task != null; task = inbox.poll()) {
+            queueOf(task.memory).add(task);
         }
+        int count = 0;
+        for (ArrayDeque<Task> queue : waiting) {
+            if (queue.element().memory.mayRead(clock.nanoTime())) {
+                read(queue.remove());
+                count++;
+            }
+        }
+        waiting.removeIf(ArrayDeque::isEmpty);
+        retryAtNs = waiting.isEmpty() ? Long.MAX_VALUE : clock.nanoTime() + RETRY_NS;
+        return count;
+    }
+
+    private ArrayDeque<Task> queueOf(LogMemory memory) {
+        for (ArrayDeque<Task> queue : waiting) {
+            if (queue.element().memory.equals(memory)) {
+                return queue;
+            }
+        }
+        ArrayDeque<Task> queue = new ArrayDeque<>();
+        waiting.add(queue);
+        return queue;
+    }
+
+    private void read(Task task) {
         Update.RangeWanted range = task.range;
         List<EntryBlock> blocks = List.of();
         String failure = null;
@@ -69,9 +105,14 @@ public final class LogReader implements EngineAgent {
         } catch (LogDbException e) {
             failure = e.getMessage();
         }
+        task.memory.onRead(blocks, clock.nanoTime());
         answered.incrementAndGet();
         task.owner.report(new WorkerEvent.Range(task.replica, range.member(), range.low(), blocks, failure));
-        return 1;
+    }
+
+    @Override
+    public long nextDeadlineNs() {
+        return retryAtNs;
     }
 
     @Override

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param groupsInProgress the groups of a step worker that may work on requests at the same time
  * @param manyAwake the awake replicas of a step worker above which it maintains them less often and runs them in batches
  * @param logBlocks the log blocks that the awake in-memory groups of a host share before they take snapshots
+ * @param maxLogBytes a further limit on {@link MemoryShares#logEntries}
  * @param support whether awake groups may rely on pulses; without it, a host behaves like release {@code a30804b1}
  */
 public record InternalLimits(
@@ -23,13 +24,14 @@ public record InternalLimits(
         int groupsInProgress,
         int manyAwake,
         long logBlocks,
+        long maxLogBytes,
         boolean support) {
-    public static final InternalLimits PRODUCTION =
-            new InternalLimits(Limits.MAX_MESSAGE_BYTES, Limits.MAX_SESSIONS, 256, 1024, 1024, 4 << 20, true);
+    public static final InternalLimits PRODUCTION = new InternalLimits(
+            Limits.MAX_MESSAGE_BYTES, Limits.MAX_SESSIONS, 256, 1024, 1024, 4 << 20, Long.MAX_VALUE, true);
 
     public InternalLimits withSupport(boolean value) {
         return new InternalLimits(
-                maxMessageBytes, maxSessions, pacedRounds, groupsInProgress, manyAwake, logBlocks, value);
+                maxMessageBytes, maxSessions, pacedRounds, groupsInProgress, manyAwake, logBlocks, maxLogBytes, value);
     }
 
     /** Implemented by the simulator's {@link AgentRunner}. */

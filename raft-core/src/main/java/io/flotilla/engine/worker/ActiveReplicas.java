@@ -2,8 +2,11 @@ package io.flotilla.engine.worker;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.Message;
 import io.flotilla.raft.Backlog;
 import io.flotilla.raft.ProtocolError;
 import io.flotilla.replica.Replica;
@@ -40,6 +43,7 @@ public final class ActiveReplicas {
     private final Admission admission;
     private final ReplicaTimers replicaTimers;
     private final Leaders leaders;
+    private final LogMemory memory;
     private final Long2ObjectHashMap<Replica> byGroup = new Long2ObjectHashMap<>();
     /** The replicas that are awake. */
     private final ArrayList<Replica> replicas = new ArrayList<>();
@@ -51,7 +55,8 @@ public final class ActiveReplicas {
     private @Nullable Replica lastFound;
     private int sampleStart;
 
-    public ActiveReplicas(Timers timers, Admission admission, InternalLimits limits) {
+    public ActiveReplicas(Timers timers, Admission admission, EngineConfig config, InternalLimits limits) {
+        this.memory = new LogMemory(MemoryShares.logEntries(config, limits), timers.nowNs());
         this.manyAwake = limits.manyAwake();
         this.cachedReplicas = Math.max(1, manyAwake / 32);
         this.timers = timers;
@@ -62,6 +67,15 @@ public final class ActiveReplicas {
 
     public Admission admission() {
         return admission;
+    }
+
+    public LogMemory memory() {
+        return memory;
+    }
+
+    /** Whether there is memory for the entries of a message. If not, the message must be dropped. */
+    public boolean hasRoomFor(Replica replica, Message message) {
+        return memory.accepts(replica, message, replicas.size(), timers.nowNs());
     }
 
     ReplicaTimers timers() {
@@ -100,6 +114,7 @@ public final class ActiveReplicas {
     }
 
     private void unlist(Replica replica) {
+        memory.onInactive(replica);
         Replica last = replicas.remove(replicas.size() - 1);
         if (last != replica) {
             last.sleep().position = replica.sleep().position;
@@ -236,9 +251,13 @@ public final class ActiveReplicas {
             Replica replica = touched.get(i);
             guarded(replica, replica, (r, same, now) -> r.act(now));
             admission.onActed(replica);
+            if (replica.sleep().isAwake()) {
+                memory.onActed(replica, replicas.size());
+            }
             reschedule(replica);
         }
         touched.clear();
+        memory.publish();
     }
 
     /** Adapts the timer and the heartbeats of a replica to its state. One that is suspended does that when it wakes. */
@@ -251,6 +270,7 @@ public final class ActiveReplicas {
 
     /** The log reader answered, perhaps for a replica that is gone meanwhile. */
     public void onRange(WorkerEvent.Range range) {
+        memory.onDelivered(range.blocks());
         Replica replica = range.replica();
         if (!isHere(replica)) {
             return;
@@ -318,6 +338,7 @@ public final class ActiveReplicas {
     /** Adds the pending work of the awake replicas. If many are awake, it is estimated from a sample of bounded size. */
     public void tell(Gauges gauges) {
         int stride = Math.max(1, (replicas.size() + manyAwake - 1) / manyAwake);
+        gauges.add("log_memory_bytes", memory.heldBytes() + memory.readBytes());
         Backlog load = (name, amount) -> gauges.add(name, stride * amount);
         for (int i = Math.floorMod(sampleStart++, stride); i < replicas.size(); i += stride) {
             Replica replica = replicas.get(i);

@@ -4,7 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.GroupCallCodec;
 import io.flotilla.engine.runtime.AgentHandle;
-import io.flotilla.replica.MemoryBudget;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Inbox {
     private static final int NETWORK_CAPACITY = 4096;
-    private static final long MAX_NETWORK_BYTES = 64L << 20;
     private static final int REQUEST_CAPACITY = 1 << 17;
 
     private final ManyToOneConcurrentLinkedQueue<WorkerEvent> reports = new ManyToOneConcurrentLinkedQueue<>();
@@ -30,7 +29,7 @@ public final class Inbox {
     private final ManyToOneConcurrentArrayQueue<InboundBatch> network =
             new ManyToOneConcurrentArrayQueue<>(NETWORK_CAPACITY);
     /** Of the frames whose batches wait. */
-    private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
+    private final MemoryBudget networkBytes;
 
     private final ManyToOneConcurrentArrayQueue<Request> requests =
             new ManyToOneConcurrentArrayQueue<>(REQUEST_CAPACITY);
@@ -41,6 +40,10 @@ public final class Inbox {
     private volatile AgentHandle worker = AgentHandle.NONE;
     /** Why requests are answered no more; null while they are. */
     private volatile @Nullable FlotillaException ended;
+
+    public Inbox(long maxFrameBytes) {
+        this.networkBytes = new MemoryBudget(maxFrameBytes);
+    }
 
     /** Wakes the worker by {@code running}; before that, what is handed over waits for its first turn. */
     public void runBy(AgentHandle running) {

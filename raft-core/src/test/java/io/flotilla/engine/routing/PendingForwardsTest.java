@@ -7,7 +7,7 @@ import io.flotilla.Routing;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.model.Membership;
-import io.flotilla.replica.MemoryBudget;
+import io.flotilla.model.MemoryBudget;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Proposal;
 import io.flotilla.rsm.ReplicaMachine;

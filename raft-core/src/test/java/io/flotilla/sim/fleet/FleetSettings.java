@@ -58,6 +58,7 @@ record FleetSettings(
                 (int) numbers.pick(2, 1024),
                 (int) numbers.pick(1, 1024, 1024),
                 numbers.pick(1, 4 << 20),
+                numbers.pick(1000, Long.MAX_VALUE, Long.MAX_VALUE),
                 true);
         return new FleetSettings(
                 theme,

@@ -55,6 +55,7 @@ public final class HostWiring {
                 .addresses(addresses(config))
                 .engine(EngineConfig.DEFAULT
                         .withWorkers(EngineConfig.forThisMachine().stepWorkers(), config.threads())
+                        .withMaxBytesInMemory(EngineConfig.forThisMachine().maxBytesInMemory())
                         .withApplyWithStep(true));
     }
 

@@ -1,4 +1,4 @@
-package io.flotilla.replica;
+package io.flotilla.model;
 
 import org.jetbrains.kotlinx.lincheck.LinChecker;
 import org.jetbrains.kotlinx.lincheck.annotations.Operation;

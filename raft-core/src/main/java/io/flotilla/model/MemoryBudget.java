@@ -1,16 +1,9 @@
-package io.flotilla.replica;
+package io.flotilla.model;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Bytes that the proposals of a whole host may hold until they are applied. Replicas borrow in portions, so that a proposal
- * rarely touches what all share; a busy group holds at most about twice what it uses. A step worker bounds what waits in
- * its inbox of the network with one of its own. Thread safe.
- */
+/** A limit on bytes that many groups share, such as those of proposals or of received frames. Thread safe. */
 public final class MemoryBudget {
-    /** The unit in which replicas borrow, in bytes. Small, so that the budget is enough for very many busy groups. */
-    static final long PORTION_BYTES = 1 << 10;
-
     private final long limitBytes;
     private final AtomicLong lentBytes = new AtomicLong();
 
@@ -37,7 +30,7 @@ public final class MemoryBudget {
         lentBytes.addAndGet(-bytes);
     }
 
-    /** Bytes lent to replicas now. */
+    /** Bytes lent now. */
     public long lentBytes() {
         return lentBytes.get();
     }

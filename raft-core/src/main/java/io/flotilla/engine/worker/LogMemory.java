@@ -1,0 +1,123 @@
+package io.flotilla.engine.worker;
+
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.Message;
+import io.flotilla.replica.Replica;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Bounds the heap that log entries take on one step worker, apart from a leader's proposals, which have their own limit.
+ * Owned by the step worker, except where a method names the log reader.
+ *
+ * <p>Above half of the limit, a replica that holds more than its share evicts what the log store has. Above the limit, it
+ * ignores new entries as if the network had lost them, and reads from the log store wait. Neither affects safety. Both
+ * let one request through per {@link #PROGRESS_NS}, so that memory which is never freed stops no group.
+ */
+public final class LogMemory {
+    private static final long PROGRESS_NS = 100_000_000L;
+
+    /** The shares of all replicas add up to the limit divided by this. */
+    private static final int SHARES_DIVISOR = 4;
+
+    private final long limitBytes;
+    /** The sum of {@code Replica.countedBytes} over the awake replicas. */
+    private long heldBytes;
+
+    private volatile long publishedBytes;
+    /** The entries that the log reader has read, until they count in {@link #publishedBytes}. */
+    private final AtomicLong readBytes = new AtomicLong();
+
+    private long deliveredBytes;
+    private long acceptedNs;
+    /** Owned by the log reader. */
+    private long readNs;
+
+    LogMemory(long limitBytes, long nowNs) {
+        this.limitBytes = limitBytes;
+        this.acceptedNs = nowNs;
+        this.readNs = nowNs;
+    }
+
+    long heldBytes() {
+        return heldBytes;
+    }
+
+    /** Counts what a replica holds after it has acted. */
+    void onActed(Replica replica, int awake) {
+        count(replica, replica.heldBytes());
+        if (heldBytes > limitBytes / 2 && replica.countedBytes > share(awake)) {
+            replica.raft().evictEntries();
+            count(replica, replica.heldBytes());
+        }
+    }
+
+    /** The replica is suspended or gone. */
+    void onInactive(Replica replica) {
+        count(replica, 0);
+    }
+
+    private void count(Replica replica, long bytes) {
+        heldBytes += bytes - replica.countedBytes;
+        replica.countedBytes = bytes;
+    }
+
+    private long share(int awake) {
+        return limitBytes / SHARES_DIVISOR / Math.max(1, awake);
+    }
+
+    /** Whether the replica has room for the entries of a message. */
+    boolean accepts(Replica replica, Message message, int awake, long nowNs) {
+        if (heldBytes <= limitBytes
+                || !(message instanceof Message.Replicate append)
+                || append.blocks().isEmpty()
+                || replica.countedBytes + bytesOf(append.blocks()) <= share(awake)) {
+            return true;
+        }
+        if (nowNs - acceptedNs < PROGRESS_NS) {
+            return false;
+        }
+        acceptedNs = nowNs;
+        return true;
+    }
+
+    /** Whether a read for this step worker may start now. Called by the log reader. */
+    public boolean mayRead(long nowNs) {
+        return readBytes.get() + publishedBytes <= limitBytes || nowNs - readNs >= PROGRESS_NS;
+    }
+
+    /** Counts the result of a read. Called by the log reader. */
+    public void onRead(List<EntryBlock> blocks, long nowNs) {
+        readNs = nowNs;
+        readBytes.addAndGet(bytesOf(blocks));
+    }
+
+    /** The result of a read has reached the step worker. */
+    void onDelivered(List<EntryBlock> blocks) {
+        deliveredBytes += bytesOf(blocks);
+    }
+
+    /** Shows the count to the log reader. Call when all replicas have acted. */
+    void publish() {
+        if (publishedBytes != heldBytes) {
+            publishedBytes = heldBytes;
+        }
+        if (deliveredBytes != 0) {
+            readBytes.addAndGet(-deliveredBytes);
+            deliveredBytes = 0;
+        }
+    }
+
+    /** The entries that were read and have not reached their replica. */
+    long readBytes() {
+        return readBytes.get();
+    }
+
+    private static long bytesOf(List<EntryBlock> blocks) {
+        long bytes = 0;
+        for (int i = 0; i < blocks.size(); i++) {
+            bytes += blocks.get(i).length();
+        }
+        return bytes;
+    }
+}
