@@ -1,5 +1,6 @@
 package io.flotilla.rsm;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -44,6 +45,48 @@ class SessionResultsTest {
         }
         assertNull(results.find(session, 50));
         assertNotNull(results.find(session, 90));
+    }
+
+    @Test
+    void keepsSmallResultsButNoLargeOnesWhileTheHostHasNoMemory() {
+        long session = open();
+        assertTrue(memory.take(memory.limitBytes()));
+        run(session, 1, 1, new byte[100]);
+        run(session, 2, 1, new byte[100_000]);
+        assertNotNull(results.find(session, 1));
+        assertNull(results.find(session, 2));
+    }
+
+    @Test
+    void newResultReplacesAnOlderOneWhileTheHostHasNoMemory() {
+        long session = open();
+        run(session, 1, 1, new byte[100_000]);
+        assertTrue(memory.take(memory.limitBytes() - memory.lentBytes()));
+        run(session, 2, 1, new byte[100_000]);
+        assertNull(results.find(session, 1));
+        assertNotNull(results.find(session, 2));
+    }
+
+    @Test
+    void sleepingReplicaReturnsItsMemoryOnlyIfTheHostIsShortOfIt() {
+        long session = open();
+        run(session, 1, 1, new byte[100_000]);
+        results.shrink();
+        assertNotNull(results.find(session, 1));
+
+        assertTrue(memory.take(memory.limitBytes() / 2));
+        results.shrink();
+        assertNull(results.find(session, 1));
+        assertEquals(memory.limitBytes() / 2, memory.lentBytes());
+    }
+
+    @Test
+    void closedCacheHoldsNoMemoryOfTheHost() {
+        long session = open();
+        run(session, 1, 1, new byte[100_000]);
+        results.close();
+        run(session, 2, 1, new byte[100_000]);
+        assertEquals(0, memory.lentBytes());
     }
 
     @Test

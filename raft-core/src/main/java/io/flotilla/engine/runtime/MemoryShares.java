@@ -8,8 +8,6 @@ public final class MemoryShares {
     /** Leaves room for a few commands of the largest size, however small the setting is. */
     private static final long MIN_BYTES = 4L * Limits.MAX_FRAME_BYTES;
 
-    private static final long MAX_INBOUND_BYTES = 64L << 20;
-
     private MemoryShares() {}
 
     /** The log entries of one step worker, other than proposals. */
@@ -17,9 +15,9 @@ public final class MemoryShares {
         return Math.min(limits.maxLogBytes(), Math.max(MIN_BYTES, config.maxBytesInMemory() / config.stepWorkers()));
     }
 
-    /** The frames that wait for one step worker. A frame counts in full for each worker that it has messages for. */
+    /** The frames with entries that wait for one step worker. A frame counts in full for each worker that it has messages for. */
     public static long inboundFrames(EngineConfig config) {
-        return Math.max(MIN_BYTES, Math.min(MAX_INBOUND_BYTES, config.maxBytesInMemory() / 4));
+        return Math.max(MIN_BYTES, config.maxBytesInMemory() / 4);
     }
 
     /** The cached results of all sessions on the host. */

@@ -1,5 +1,7 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.codec.FrameType;
+import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.engine.identity.PeerIncarnations;
@@ -27,6 +29,9 @@ public final class InboundBatch {
         this.isFirstStore = pins.isFirst(fromHost, fromStore);
         this.bytes = bytes;
     }
+
+/** Whether the frame is of the type that carries entries. */
+boolean hasAppends() { return !messages.isEmpty() && FrameWriter.typeOf(messages.get(0)) == FrameType.MESSAGES; }
 
     boolean isEmpty() {
         return messages.isEmpty() && requests.isEmpty() && responses.isEmpty();

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Inbox {
     private static final int NETWORK_CAPACITY = 4096;
+    private static final long MAX_NETWORK_BYTES = 64L << 20;
     private static final int REQUEST_CAPACITY = 1 << 17;
 
     private final ManyToOneConcurrentLinkedQueue<WorkerEvent> reports = new ManyToOneConcurrentLinkedQueue<>();
@@ -29,7 +30,10 @@ public final class Inbox {
     private final ManyToOneConcurrentArrayQueue<InboundBatch> network =
             new ManyToOneConcurrentArrayQueue<>(NETWORK_CAPACITY);
     /** Of the frames whose batches wait. */
-    private final MemoryBudget networkBytes;
+    private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
+
+/** A lower limit for frames with entries, because leaders send those again. */
+private final long maxAppendBytes;
 
     private final ManyToOneConcurrentArrayQueue<Request> requests =
             new ManyToOneConcurrentArrayQueue<>(REQUEST_CAPACITY);
@@ -41,8 +45,7 @@ public final class Inbox {
     /** Why requests are answered no more; null while they are. */
     private volatile @Nullable FlotillaException ended;
 
-    public Inbox(long maxFrameBytes) {
-        this.networkBytes = new MemoryBudget(maxFrameBytes);
+    public Inbox(long maxAppendBytes) { this.maxAppendBytes = maxAppendBytes;
     }
 
     /** Wakes the worker by {@code running}; before that, what is handed over waits for its first turn. */
@@ -104,7 +107,7 @@ public final class Inbox {
 
     /** Adds what a frame brought; false if it is dropped because too many wait. {@link #wake} follows. */
     public boolean offer(InboundBatch batch) {
-        if (!networkBytes.take(batch.bytes)) {
+        if ((batch.hasAppends() && networkBytes.lentBytes() + batch.bytes > maxAppendBytes) || !networkBytes.take(batch.bytes)) {
             return false;
         }
         boolean taken = network.offer(batch);
