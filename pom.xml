@@ -29,11 +29,12 @@
 
     <agrona.version>2.6.0</agrona.version>
     <slf4j.version>2.0.17</slf4j.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.21.Final</netty.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <!-- Never below 0.9.2: earlier releases let a buffer be collected while native code reads it. -->
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <libthrift.version>0.25.0</libthrift.version>
-    <logback.version>1.5.38</logback.version>
+    <logback.version>1.6.8</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <gson.version>2.13.1</gson.version>
@@ -74,6 +75,8 @@
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
+      <!-- Keeps all Bouncy Castle jars at one version: netty-pkitesting would select an older provider. -->
+      <dependency><groupId>org.bouncycastle</groupId><artifactId>bc-jdk18on-bom</artifactId><version>${bouncycastle.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>

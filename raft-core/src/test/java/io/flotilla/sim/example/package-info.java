@@ -7,7 +7,7 @@
  *
  * <pre>{@code
  * <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><version>0.1.0-SNAPSHOT</version><type>test-jar</type><scope>test</scope></dependency>
- * <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>1.5.38</version><scope>test</scope></dependency>
+ * <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>1.6.8</version><scope>test</scope></dependency>
  * }</pre>
  */
 @NullMarked
