@@ -203,12 +203,16 @@ final class TestNodes implements AutoCloseable {
 
     /** Runs a command, with a node as the default endpoint. */
     Output cli(int node, String... arguments) {
+        return cli(Map.of("FLOTILLA_ENDPOINTS", http(node)), arguments);
+    }
+
+    Output cli(Map<String, String> environment, String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         assertThat(Cli.isCommand(List.of(arguments))).isTrue();
         int exitCode = Cli.run(
                 List.of(arguments),
-                Map.of("FLOTILLA_ENDPOINTS", http(node)),
+                environment,
                 new PrintStream(out, true, UTF_8),
                 new PrintStream(err, true, UTF_8));
         return new Output(exitCode, out.toString(UTF_8), err.toString(UTF_8));

@@ -10,6 +10,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -95,26 +96,29 @@ public final class Cli {
     }
 
     private static int commandPosition(List<String> arguments) {
-        return (int) arguments.stream()
-                .takeWhile(argument -> argument.startsWith("--"))
-                .count();
+        int position = 0;
+        while (position < arguments.size() && arguments.get(position).startsWith("--")) {
+            String option = arguments.get(position);
+            position += VARIABLES.containsKey(option) || option.equals("--output") ? 2 : 1;
+        }
+        return position;
     }
 
-    /** Runs a command, and returns its exit code. Options of the form {@code --name=value} may precede its name. */
+    /** Runs a command, and returns its exit code. The options that commands share may precede its name. */
     public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
         List<String> ordered = new ArrayList<>(arguments);
         ordered.add(0, ordered.remove(commandPosition(arguments)));
+        Map<String, String> defaults = defaults(arguments, environment);
         return new CommandLine(new Cli(out, err))
                 .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setOut(new PrintWriter(out, true, UTF_8))
                 .setErr(new PrintWriter(err, true, UTF_8))
                 .setDefaultValueProvider(argument -> argument instanceof CommandLine.Model.OptionSpec option
-                                && VARIABLES.containsKey(option.longestName())
-                        ? environment.get(VARIABLES.get(option.longestName()))
+                        ? defaults.get(option.longestName())
                         : null)
                 .setParameterExceptionHandler((e, given) -> {
-                    err.println("flotilla-kv: " + e.getMessage() + "; see: flotilla-kv help "
+                    err.println("flotilla-kv: " + UsageErrors.describe(e, arguments) + "; see: flotilla-kv help "
                             + e.getCommandLine().getCommandName());
                     return CommandFailure.USAGE;
                 })
@@ -125,6 +129,24 @@ public final class Cli {
                             : e instanceof KvConfigException ? CommandFailure.USAGE : CommandFailure.FAILED;
                 })
                 .execute(ordered.toArray(String[]::new));
+    }
+
+    /** Returns the values of the variables, by option. */
+    private static Map<String, String> defaults(List<String> arguments, Map<String, String> environment) {
+        Map<String, String> defaults = new HashMap<>();
+        VARIABLES.forEach((option, variable) -> {
+            String value = environment.get(variable);
+            if (value != null) {
+                defaults.put(option, value);
+            }
+        });
+        // A token file takes precedence over a token, but a variable must not override a flag.
+        if (arguments.stream()
+                .takeWhile(argument -> !argument.equals("--"))
+                .anyMatch(argument -> argument.equals("--token") || argument.startsWith("--token="))) {
+            defaults.remove("--token.file");
+        }
+        return defaults;
     }
 
     private static String describe(Exception e) {

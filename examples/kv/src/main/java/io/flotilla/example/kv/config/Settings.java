@@ -34,9 +34,13 @@ public final class Settings {
         this.known = known;
         this.problems = problems;
         boolean fileSeen = false;
-        for (String argument : arguments) {
+        for (int i = 0; i < arguments.size(); i++) {
+            String argument = arguments.get(i);
             if (!argument.startsWith("--")) {
-                if (fileSeen) {
+                if (i > 0 && arguments.get(i - 1).matches("--[^=]*token")) {
+                    // The argument is a secret, which an error about a file would quote.
+                    problems.add("flag " + arguments.get(i - 1) + " needs an equals sign before its value");
+                } else if (fileSeen) {
                     problems.add(
                             "\"" + argument + "\" is a second file; give one properties file and flags --name=value");
                 } else {
