@@ -26,7 +26,8 @@ public final class KvConfigReader {
             The first start needs host.id, data.dir, and either members (to bootstrap a new cluster) or join and
             host.address (to join an existing one, or with bootstrap.expect to do either). Settings are recorded:
             later starts need only data.dir and tls.*. Flags override variables such as FLOTILLA_HOST_ID, which
-            override the file.
+            override the file. Security settings stay on until a start turns them off: --http.tls=false, --auth.file=
+            with no value, or --insecure in place of tls.*.
 
               data.dir       data directory (required)
               host.id        unique name of this node
@@ -104,9 +105,8 @@ public final class KvConfigReader {
         takeRecord();
     }
 
-    /** Fills in omitted settings from the last start, unless {@code members} is given. */
+    /** Fills in omitted settings from the last start. With {@code members} or seeds, only identity and security. */
     private void takeRecord() {
-
         if (dataDir == null) {
             return;
         }
@@ -116,6 +116,7 @@ public final class KvConfigReader {
             if (Files.exists(dataDir.resolve(NodeRecord.RESTORING))) {
                 problems.add("data.dir " + dataDir + " holds an unfinished restore; empty it and restore again");
             }
+            takeSecurity(recorded);
             if (settings.get("bootstrap.expect") == null) {
                 checkOrigin(dataDir, recorded);
             } else {
@@ -134,6 +135,13 @@ public final class KvConfigReader {
         } catch (IOException e) {
             problems.add("cannot read the settings recorded in data.dir: " + e.getMessage());
         }
+    }
+
+    /** Keeps the security settings of the last start, whichever other flags are given. */
+    private void takeSecurity(Map<String, String> recorded) {
+        Map<String, String> security = new TreeMap<>(recorded);
+        security.keySet().retainAll(NodeRecord.SECURITY);
+        settings.addMissing(security);
     }
 
     /** Refuses {@code join} on a directory that bootstrapped a cluster, and {@code members} on one that joined. */
@@ -245,7 +253,8 @@ public final class KvConfigReader {
     private ClientSettings clients() {
         boolean https = settings.flag("http.tls");
         if (https && settings.get("tls.cert") == null) {
-            problems.add("http.tls needs tls.ca, tls.cert and tls.key");
+            problems.add("http.tls needs tls.ca, tls.cert and tls.key; give them, or turn HTTPS off with"
+                    + " --http.tls=false");
         }
         Duration timeout = settings.duration("request.timeout", ClientSettings.DEFAULT_TIMEOUT);
         if (timeout.toMillis() < 100 || timeout.toMillis() > 30_000) {
@@ -366,6 +375,9 @@ public final class KvConfigReader {
         if (beyond && !tls && !tlsNamed && !insecure) {
             problems.add("non-loopback addresses require TLS; set tls.ca, tls.cert and tls.key, or allow plaintext"
                     + " with insecure=true");
+        } else if (settings.get(NodeRecord.USED_TLS) != null && !tlsNamed && !insecure) {
+            problems.add("the last start of this node used TLS; set tls.ca, tls.cert and tls.key, or turn TLS off"
+                    + " with --insecure");
         }
     }
 

@@ -12,24 +12,34 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Stores the settings of the last start in the data directory, so that later starts can omit them. TLS settings are not
- * stored, because files move and keys are rotated.
+ * Stores the settings of the last start in the data directory, so that later starts can omit them. The paths of the TLS
+ * files are not stored, because files move and keys are rotated.
  */
 public final class NodeRecord {
     /** In place of {@code members} where the host is no founder: the other hosts. */
     static final String OTHERS = "others";
 
+    /** Recorded if the node used TLS. It is not a setting. */
+    static final String USED_TLS = "tls";
+
+    /** The entries that stay in effect until a start turns them off explicitly. */
+    static final List<String> SECURITY = List.of(USED_TLS, "http.tls", "auth.file");
+
     /** A file of this name marks a data directory whose restore has not finished. */
     public static final String RESTORING = "restore.incomplete";
 
+    private static final Logger LOG = LoggerFactory.getLogger(NodeRecord.class);
     private static final String FILE = "node.properties";
 
     private NodeRecord() {}
@@ -90,6 +100,13 @@ public final class NodeRecord {
                     config.cluster().seeds().stream().map(HostPort::toString).collect(Collectors.joining(",")));
         }
         putOptional(config.cluster(), config.clients(), settings);
+        if (config.tls() != null) {
+            settings.setProperty(USED_TLS, "true");
+        }
+        Map<String, String> previous = read(config.dataDir());
+        SECURITY.stream()
+                .filter(name -> previous.containsKey(name) && !settings.containsKey(name))
+                .forEach(name -> LOG.warn("{} was on at the last start and is now turned off", name));
         store(
                 config.dataDir().resolve(FILE),
                 settings,
