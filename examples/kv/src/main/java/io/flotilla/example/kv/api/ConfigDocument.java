@@ -95,7 +95,7 @@ public final class ConfigDocument {
         SortedMap<Long, List<String>> pins = new TreeMap<>();
         StrictJson.object(json, "pins").asMap().forEach((group, nodes) -> {
             if (!group.matches("0|[1-9][0-9]{0,8}")) {
-                throw StrictJson.invalid("the names in pins must be group numbers, not \"" + group + "\"");
+                throw StrictJson.invalid("the names in pins must be group numbers, not " + Excerpts.quoted(group));
             }
             pins.put(
                     Long.valueOf(group),

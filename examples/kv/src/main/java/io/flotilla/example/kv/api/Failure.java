@@ -16,6 +16,10 @@ import org.slf4j.LoggerFactory;
 public record Failure(Throwable cause, Outcome outcome, String message) {
     private static final Logger LOG = LoggerFactory.getLogger(Failure.class);
 
+    public Failure {
+        message = Excerpts.message(message);
+    }
+
     /** The failure of a read, which never has an effect. */
     public static Failure ofRead(Throwable thrown) {
         return of(thrown, false);

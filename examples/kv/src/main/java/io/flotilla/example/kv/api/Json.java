@@ -16,7 +16,22 @@ public final class Json {
 
     /** Null, text, numbers, booleans, maps with text keys in their own order, and lists, as JSON. */
     public static String write(@Nullable Object value) {
-        return GSON.toJson(value);
+        return escapeControls(GSON.toJson(value));
+    }
+
+    /** Gson leaves U+007F to U+009F as they are, but terminals act on them. They can only occur inside strings. */
+    private static String escapeControls(String json) {
+        StringBuilder escaped = null;
+        int copied = 0;
+        for (int i = 0; i < json.length(); i++) {
+            char c = json.charAt(i);
+            if (c >= 0x7f && c <= 0x9f) {
+                escaped = escaped == null ? new StringBuilder() : escaped;
+                escaped.append(json, copied, i).append("\\u00").append(Integer.toHexString(c));
+                copied = i + 1;
+            }
+        }
+        return escaped == null ? json : escaped.append(json, copied, json.length()).toString();
     }
 
     /** Encodes a value for another node. */

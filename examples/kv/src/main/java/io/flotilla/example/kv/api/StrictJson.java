@@ -91,7 +91,7 @@ public final class StrictJson {
         for (String name : object.keySet()) {
             if (names.length > 0 && !Arrays.asList(names).contains(name)) {
                 throw invalid(
-                        what + " has the unknown field \"" + name + "\"; valid fields: " + String.join(", ", names));
+                        what + " has the unknown field " + Excerpts.quoted(name) + "; valid fields: " + String.join(", ", names));
             }
         }
         return object;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.JsonElement;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.ConfigChanges;
 import io.flotilla.example.kv.api.ConfigDocument;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.KvService;
@@ -12,6 +13,7 @@ import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.StrictJson;
 import io.flotilla.placement.Move;
 import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -89,7 +91,12 @@ final class AdminRoutes {
                     throw new FlotillaException.Unavailable(
                             Outcome.NOT_APPLIED, "the configuration cannot be read: " + cause.getMessage(), cause);
                 })
-                .thenCompose(current -> service.admin().configure(ConfigDocument.parse(document, current), dryRun))
+                .thenCompose(current -> {
+                    PlacementConfig next = ConfigDocument.parse(document, current);
+                    request.auditDetails().put("version", current.version());
+                    request.auditDetails().put("changes", ConfigChanges.between(current, next));
+                    return service.admin().configure(next, dryRun);
+                })
                 .thenApply(plan -> {
                     List<Move> moves = plan.moves().stream()
                             .filter(move -> move.groupId() != Placement.METADATA_GROUP)

@@ -3,6 +3,7 @@ package io.flotilla.example.kv.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.Excerpts;
 import io.flotilla.example.kv.api.Json;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -62,7 +63,7 @@ record Answer(int status, String contentType, byte[] body, int retryAfterSeconds
     static Answer error(int status, String message, Outcome outcome) {
         Map<String, @Nullable Object> envelope = new LinkedHashMap<>();
         envelope.put("code", status);
-        envelope.put("msg", message);
+        envelope.put("msg", Excerpts.message(message));
         envelope.put("outcome", outcome == Outcome.NOT_APPLIED ? "not_applied" : "unknown");
         int retryAfter = status == 503 || status == 429 ? RETRY_AFTER_SECONDS : 0;
         return new Answer(status, JSON, Json.write(envelope).getBytes(UTF_8), retryAfter, "");

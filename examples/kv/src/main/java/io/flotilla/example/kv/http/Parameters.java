@@ -3,6 +3,7 @@ package io.flotilla.example.kv.http;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.example.kv.api.Excerpts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,7 @@ final class Parameters {
         FormReader reader = new FormReader(form);
         while (reader.next()) {
             if (values.putIfAbsent(reader.name(), reader.value()) != null) {
-                throw new BadRequestException("parameter \"" + reader.name() + "\" is given more than once");
+                throw new BadRequestException("parameter " + Excerpts.quoted(reader.name()) + " is given more than once");
             }
         }
     }
@@ -37,7 +38,7 @@ final class Parameters {
         List<String> names = List.of(known);
         for (String name : values.keySet()) {
             if (!names.contains(name)) {
-                throw new BadRequestException("parameter \"" + name + "\" is unknown; valid parameters: "
+                throw new BadRequestException("parameter " + Excerpts.quoted(name) + " is unknown; valid parameters: "
                         + String.join(", ", names) + ". An & or = in a value has to be percent-encoded");
             }
         }
@@ -66,7 +67,7 @@ final class Parameters {
             case "true" -> true;
             case "false", "" -> false;
             default ->
-                throw new BadRequestException("parameter \"" + name + "\" must be true or false, not \"" + text + "\"");
+                throw new BadRequestException("parameter \"" + name + "\" must be true or false, not " + Excerpts.quoted(text));
         };
     }
 
@@ -88,7 +89,7 @@ final class Parameters {
         String text = text(name);
         if (!text.matches("[0-9]{1,18}")) {
             throw new BadRequestException(
-                    "parameter \"" + name + "\" must be a whole number of at least 0, not \"" + text + "\"");
+                    "parameter \"" + name + "\" must be a whole number of at least 0, not " + Excerpts.quoted(text));
         }
         return Long.parseLong(text);
     }

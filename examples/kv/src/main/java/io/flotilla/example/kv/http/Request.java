@@ -1,6 +1,8 @@
 package io.flotilla.example.kv.http;
 
 import io.flotilla.example.kv.api.Caller;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * One whole request.
@@ -11,9 +13,10 @@ import io.flotilla.example.kv.api.Caller;
  * @param contentType of the body, without its parameters, in lower case; empty when not said
  * @param body the bytes of the body; empty when there is none
  * @param sender who sent it
+ * @param auditDetails further fields of the audit line, which a handler may add from any thread
  */
 @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
-record Request(String method, String path, String query, String contentType, byte[] body, Sender sender) {
+record Request(String method, String path, String query, String contentType, byte[] body, Sender sender, Map<String, Object> auditDetails) {
     private static final String FORM = "application/x-www-form-urlencoded";
     private static final String ORIGIN = "http://";
 
@@ -29,7 +32,7 @@ record Request(String method, String path, String query, String contentType, byt
         String query = question < 0 ? "" : target.substring(question + 1);
         int semicolon = contentTypeHeader.indexOf(';');
         String type = semicolon < 0 ? contentTypeHeader : contentTypeHeader.substring(0, semicolon);
-        return new Request(method, path, query, type.strip().toLowerCase(java.util.Locale.ROOT), body, sender);
+        return new Request(method, path, query, type.strip().toLowerCase(java.util.Locale.ROOT), body, sender, new ConcurrentHashMap<>());
     }
 
     /** Clients that believe to speak to a proxy send the whole URL (RFC 9112 §3.2.2). */

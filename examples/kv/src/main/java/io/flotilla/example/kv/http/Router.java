@@ -133,7 +133,7 @@ final class Router {
         if (route.isRead() && answer.status() == 200) {
             return; // the pages of a backup whose start was logged
         }
-        Map<String, String> shown = new TreeMap<>();
+        Map<String, Object> shown = new TreeMap<>(request.auditDetails());
         try {
             Parameters parameters = request.method().equals("PUT") ? request.queryParameters() : request.parameters();
             Stream.of("host", "addr", "zone", "group", "undo", "dryRun")
