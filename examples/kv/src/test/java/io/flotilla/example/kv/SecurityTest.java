@@ -1,16 +1,19 @@
 package io.flotilla.example.kv;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.security.ClientTls;
 import io.flotilla.example.kv.thrift.Op;
 import io.flotilla.example.kv.thrift.OpKind;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -118,6 +121,36 @@ class SecurityTest extends NodesTestBase {
         assertThat(nodes.send(1, "GET", "/raft/key?key=a&raw=true&sync=true")).startsWith("404");
         assertThat(nodes.send(1, "POST", put, "", "Origin", "http://" + nodes.http(1)))
                 .startsWith("200");
+    }
+
+    @Test
+    void onlyAllowedHostNamesAreServedOnceAListIsSet() throws IOException {
+        nodes.start(nodes.members(1) + " --groups=1", 1);
+        assertThat(get("/healthz", "other.example")).startsWith("HTTP/1.1 200");
+        nodes.stop(1);
+        nodes.start("--http.allowed.hosts=kv.example,second.example", 1);
+        nodes.stop(1);
+        nodes.start(nodes.members(1), 1);
+        for (String host : List.of("kv.example", "KV.example.:80", "localhost:1", "192.0.2.1:7002", "[::1]:7002")) {
+            assertThat(get("/raft/keys", host)).as(host).startsWith("HTTP/1.1 200");
+        }
+        for (String host : List.of("other.example", "kv.example.other.example", "127.0.0.1.other.example:80")) {
+            for (String path : List.of("/raft/keys", "/metrics", "/ui/", "/none")) {
+                assertThat(get(path, host)).startsWith("HTTP/1.1 403").contains("http.allowed.hosts");
+            }
+        }
+    }
+
+    /** Uses a socket, because the JDK's client does not let its caller set the Host header. */
+    private String get(String path, String host) throws IOException {
+        HostPort node = HostPort.parse(nodes.http(1));
+        try (Socket socket = new Socket(node.host(), node.port())) {
+            socket.setSoTimeout((int) TestNodes.TIMEOUT.toMillis());
+            socket.getOutputStream()
+                    .write(("GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n")
+                            .getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        }
     }
 
     @Test

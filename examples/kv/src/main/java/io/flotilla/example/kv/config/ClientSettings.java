@@ -2,6 +2,7 @@ package io.flotilla.example.kv.config;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,14 +12,15 @@ import org.jspecify.annotations.Nullable;
  * @param authFile the file with tokens and roles; null if every client may do everything
  * @param token what this node presents to seeds; null for none. Never recorded or logged
  * @param timeout of a read or write
+ * @param allowedHosts the names in {@code http.allowed.hosts}; empty allows every name
  */
 public record ClientSettings(
-        boolean https, @Nullable Path authFile, @Nullable String token, Duration timeout) {
+        boolean https, @Nullable Path authFile, @Nullable String token, Duration timeout, List<String> allowedHosts) {
     /** Long enough for an election and a second attempt. */
     static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
     @Override
     public String toString() {
-        return "ClientSettings[https=" + https + ", authFile=" + authFile + ", timeout=" + timeout + "]";
+        return "ClientSettings[https=" + https + ", authFile=" + authFile + ", timeout=" + timeout + ", allowedHosts=" + allowedHosts + "]";
     }
 }

@@ -27,7 +27,7 @@ public final class KvConfigReader {
             host.address (to join an existing one, or with bootstrap.expect to do either). Settings are recorded:
             later starts need only data.dir and tls.*. Flags override variables such as FLOTILLA_HOST_ID, which
             override the file. Security settings stay on until a start turns them off: --http.tls=false, --auth.file=
-            with no value, or --insecure in place of tls.*.
+            or --http.allowed.hosts= with no value, or --insecure in place of tls.*.
 
               data.dir       data directory (required)
               host.id        unique name of this node
@@ -47,6 +47,8 @@ public final class KvConfigReader {
               http.port      HTTP port, 0 for any free port (default: Raft listen port + 1)
               http.max.body.bytes   maximum size of a request body (default: 3149824)
               http.tls       true serves HTTPS with the tls.* files (default: false)
+              http.allowed.hosts   DNS names under which HTTP is served, against DNS rebinding. IP addresses, localhost
+                             and the names in host.address and join are always allowed (default: every name)
               auth.file      file with the tokens and certificate names of each role (default: no access control)
               auth.token     admin token for requests to the addresses in join; not needed with http.tls
               thrift.port    Thrift port, 0 for any free port (default: disabled)
@@ -78,6 +80,7 @@ public final class KvConfigReader {
             "replace.after",
             "zone",
             "http.tls",
+            "http.allowed.hosts",
             "auth.file",
             "auth.token",
             "request.timeout"));
@@ -266,7 +269,20 @@ public final class KvConfigReader {
         }
         Path authFile = file("auth.file");
 
-        return new ClientSettings(https, authFile == null ? null : authFile.toAbsolutePath(), token, timeout);
+        return new ClientSettings(https, authFile == null ? null : authFile.toAbsolutePath(), token, timeout, allowedHosts());
+    }
+
+    private List<String> allowedHosts() {
+        String text = settings.get("http.allowed.hosts");
+        List<String> names = new ArrayList<>();
+        for (String name : text == null ? new String[0] : text.split(",", -1)) {
+            if (!name.strip().matches(NAME)) {
+                problems.add("http.allowed.hosts has the invalid entry \"" + name.strip()
+                        + "\"; give DNS names without a port or wildcard");
+            }
+            names.add(name.strip());
+        }
+        return List.copyOf(names);
     }
 
     /** The hosts that are known, as text. */

@@ -34,7 +34,7 @@ public final class NodeRecord {
     static final String USED_TLS = "tls";
 
     /** The entries that stay in effect until a start turns them off explicitly. */
-    static final List<String> SECURITY = List.of(USED_TLS, "http.tls", "auth.file");
+    static final List<String> SECURITY = List.of(USED_TLS, "http.tls", "auth.file", "http.allowed.hosts");
 
     /** A file of this name marks a data directory whose restore has not finished. */
     public static final String RESTORING = "restore.incomplete";
@@ -127,6 +127,9 @@ public final class NodeRecord {
         }
         if (clients.authFile() != null) {
             settings.setProperty("auth.file", clients.authFile().toString());
+        }
+        if (!clients.allowedHosts().isEmpty()) {
+            settings.setProperty("http.allowed.hosts", String.join(",", clients.allowedHosts()));
         }
         if (!clients.timeout().equals(ClientSettings.DEFAULT_TIMEOUT)) {
             settings.setProperty("request.timeout", Durations.format(clients.timeout()));

@@ -52,7 +52,7 @@ public final class HttpServer implements AutoCloseable {
             PortSecurity security,
             KvService service)
             throws IOException {
-        return new HttpServer(address, loops, limits, security, new Router(service, security.access()));
+        return new HttpServer(address, loops, limits, security, new Router(service, security));
     }
 
     /** Listens for a node that has not found its cluster yet. It answers only other seeds and liveness probes. */
@@ -66,7 +66,7 @@ public final class HttpServer implements AutoCloseable {
             throw new BadRequestException(503, "this node has no cluster yet; " + reason.get());
         };
         return new HttpServer(
-                address, Listener.own(1), HttpLimits.DEFAULT, security, new Router(routes, security.access(), others));
+                address, Listener.own(1), HttpLimits.DEFAULT, security, new Router(routes, security, others));
     }
 
     /**

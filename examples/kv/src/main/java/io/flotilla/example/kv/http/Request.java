@@ -22,7 +22,7 @@ record Request(String method, String path, String query, String contentType, byt
 
     /** Makes a request from what Netty read. */
     static Request of(String method, String uri, String contentTypeHeader, byte[] body) {
-        return of(method, uri, contentTypeHeader, body, new Sender(Caller.UNRESTRICTED, null, false));
+        return of(method, uri, contentTypeHeader, body, new Sender(Caller.UNRESTRICTED, null, false, null));
     }
 
     static Request of(String method, String uri, String contentTypeHeader, byte[] body, Sender sender) {

@@ -3,10 +3,12 @@ package io.flotilla.example.kv.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.example.kv.api.Caller;
+import io.flotilla.example.kv.api.Excerpts;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.security.AccessControl;
+import io.flotilla.example.kv.security.PortSecurity;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +29,7 @@ final class Router {
     private static final long ANONYMOUS_INTERVAL_NS = 1_000_000_000L;
 
     private final Map<String, List<Route>> byPath = new LinkedHashMap<>();
-    private final AccessControl access;
+    private final PortSecurity security;
     /** When a request without valid credentials was last audited. */
     private final AtomicLong anonymousNs = new AtomicLong(System.nanoTime() - ANONYMOUS_INTERVAL_NS);
 
@@ -35,10 +37,10 @@ final class Router {
     private final Route.Handler fallback;
 
     Router(KvService service) {
-        this(service, AccessControl.OPEN);
+        this(service, PortSecurity.NONE);
     }
 
-    Router(KvService service, AccessControl access) {
+    Router(KvService service, PortSecurity security) {
         this(
                 Stream.of(
                                 new KeyRoutes(service).routes(),
@@ -47,20 +49,20 @@ final class Router {
                                 ConsoleFiles.routes())
                         .flatMap(List::stream)
                         .toList(),
-                access,
+                security,
                 null);
     }
 
     /** @param fallback null to answer other paths with 404 */
-    Router(List<Route> routes, AccessControl access, Route.@Nullable Handler fallback) {
+    Router(List<Route> routes, PortSecurity security, Route.@Nullable Handler fallback) {
         routes.forEach(route ->
                 byPath.computeIfAbsent(route.path(), path -> new ArrayList<>()).add(route));
-        this.access = access;
+        this.security = security;
         this.fallback = fallback != null ? fallback : this::unknown;
     }
 
     AccessControl access() {
-        return access;
+        return security.access();
     }
 
     /** Answers a request; never throws, and the future never fails. */
@@ -68,6 +70,7 @@ final class Router {
         try {
             List<Route> routes = byPath.get(request.path());
             if (routes == null) {
+                checkHost(request);
                 return fallback.answer(request);
             }
             Route route = choose(routes, request);
@@ -80,8 +83,9 @@ final class Router {
         }
     }
 
-    private static CompletableFuture<Answer> run(Route route, Request request) {
+    private CompletableFuture<Answer> run(Route route, Request request) {
         try {
+            checkHost(request);
             if (!route.isRead() && request.sender().crossOrigin()) {
                 throw new BadRequestException(403, "cross-origin writes from browsers are refused");
             }
@@ -91,6 +95,16 @@ final class Router {
             Answer refusal = Failures.ofRead(e); // nothing was begun
             return CompletableFuture.completedFuture(
                     refusal.status() == 401 ? refusal.with("www-authenticate", "Bearer") : refusal);
+        }
+    }
+
+    private void checkHost(Request request) throws BadRequestException {
+        String host = request.sender().host();
+        if (!security.hosts().allows(host)) {
+            throw new BadRequestException(
+                    403,
+                    "the Host " + Excerpts.quoted(String.valueOf(host))
+                            + " is not allowed; use the node's IP address, or add the name to http.allowed.hosts");
         }
     }
 

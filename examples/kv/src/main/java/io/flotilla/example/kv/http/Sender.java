@@ -12,13 +12,15 @@ import org.jspecify.annotations.Nullable;
  * The client of a request.
  *
  * @param crossOrigin whether a browser sent the request on behalf of another site's page
+ * @param host the Host header; null if there is none
  */
-record Sender(Caller caller, @Nullable SocketAddress address, boolean crossOrigin) {
+record Sender(Caller caller, @Nullable SocketAddress address, boolean crossOrigin, @Nullable String host) {
     static Sender of(HttpHeaders headers, Channel channel, AccessControl access) {
         return new Sender(
                 access.identify(headers.get(HttpHeaderNames.AUTHORIZATION), channel),
                 channel.remoteAddress(),
-                isCrossOrigin(headers));
+                isCrossOrigin(headers),
+                headers.get(HttpHeaderNames.HOST));
     }
 
     /** Browsers send Sec-Fetch-Site to secure origins, and Origin with every write. Other clients send neither. */

@@ -8,6 +8,7 @@ import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.cluster.KvMetrics;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.security.AccessControl;
+import io.flotilla.example.kv.security.AllowedHosts;
 import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.ServerTls;
 import io.flotilla.logdb.LmdbLogDb;
@@ -95,17 +96,19 @@ public final class HostWiring {
 
     /** The protection of the HTTP port. Client certificates are optional there. */
     public static PortSecurity httpSecurity(KvConfig config, AccessControl access) throws IOException {
-        return security(config.clients().https() ? config.tls() : null, ClientAuth.OPTIONAL, access);
+        return new PortSecurity(
+                serverTls(config.clients().https() ? config.tls() : null, ClientAuth.OPTIONAL),
+                access,
+                AllowedHosts.of(config));
     }
 
     /** The protection of the Thrift port. */
     public static PortSecurity thriftSecurity(KvConfig config, AccessControl access) throws IOException {
-        return security(config.tls(), ClientAuth.REQUIRE, access);
+        return new PortSecurity(serverTls(config.tls(), ClientAuth.REQUIRE), access);
     }
 
-    private static PortSecurity security(KvConfig.@Nullable Tls files, ClientAuth clientAuth, AccessControl access)
+    private static @Nullable ServerTls serverTls(KvConfig.@Nullable Tls files, ClientAuth clientAuth)
             throws IOException {
-        return new PortSecurity(
-                files == null ? null : new ServerTls(files.ca(), files.certificate(), files.key(), clientAuth), access);
+        return files == null ? null : new ServerTls(files.ca(), files.certificate(), files.key(), clientAuth);
     }
 }

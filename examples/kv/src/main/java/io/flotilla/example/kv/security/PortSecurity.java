@@ -8,10 +8,16 @@ import org.jspecify.annotations.Nullable;
  * What protects a port for clients.
  *
  * @param tls closed with the server; null for plaintext
+ * @param hosts applies to HTTP only
  */
-public record PortSecurity(@Nullable ServerTls tls, AccessControl access) {
+public record PortSecurity(@Nullable ServerTls tls, AccessControl access, AllowedHosts hosts) {
     /** Plaintext without access control. */
     public static final PortSecurity NONE = new PortSecurity(null, AccessControl.OPEN);
+
+    /** Allows every Host name. */
+    public PortSecurity(@Nullable ServerTls tls, AccessControl access) {
+        this(tls, access, AllowedHosts.ANY);
+    }
 
     /** Adds the TLS handler, if any, to a new connection. */
     public void install(ChannelPipeline pipeline) {

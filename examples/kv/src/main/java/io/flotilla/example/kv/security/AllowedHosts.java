@@ -1,0 +1,56 @@
+package io.flotilla.example.kv.security;
+
+import io.flotilla.example.kv.config.KvConfig;
+import io.netty.util.NetUtil;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The names that a request may have in its Host header. This prevents DNS rebinding, in which a web page points its own
+ * name at a node. Thread safe.
+ */
+public final class AllowedHosts {
+    /** Allows every name. */
+    public static final AllowedHosts ANY = new AllowedHosts(Set.of());
+
+    private final Set<String> names;
+
+    private AllowedHosts(Set<String> names) {
+        this.names = names;
+    }
+
+    /** Returns {@link #ANY} if no name is set. Otherwise also allows localhost, the node's own name and its seeds. */
+    public static AllowedHosts of(KvConfig config) {
+        List<String> listed = config.clients().allowedHosts();
+        if (listed.isEmpty()) {
+            return ANY;
+        }
+        Set<String> names =
+                new HashSet<>(List.of("localhost", normalize(config.address().host())));
+        listed.forEach(name -> names.add(normalize(name)));
+        config.cluster().seeds().forEach(seed -> names.add(normalize(seed.host())));
+        return new AllowedHosts(names);
+    }
+
+    /**
+     * Checks a Host header, whatever its port. An IP address is always allowed, because it cannot be rebound.
+     *
+     * @param header null if the request has none, which browsers never send
+     */
+    public boolean allows(@Nullable String header) {
+        if (names.isEmpty() || header == null) {
+            return true;
+        }
+        String host = header.replaceFirst(":[0-9]*$", "");
+        return names.contains(normalize(host))
+                || NetUtil.isValidIpV4Address(host)
+                || (host.startsWith("[") && NetUtil.isValidIpV6Address(host));
+    }
+
+    private static String normalize(String name) {
+        return (name.endsWith(".") ? name.substring(0, name.length() - 1) : name).toLowerCase(Locale.ROOT);
+    }
+}
