@@ -18,6 +18,9 @@ import java.security.cert.X509Certificate;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Optional;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -62,6 +65,29 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
             return new CertificateFiles(Pem.certificates(ca), chain, secret, end);
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
             throw unusable(files, e);
+        }
+    }
+
+    /**
+     * Returns when the CA that issued this host's chain expires; empty if it is not among the authorities. Other CAs are
+     * ignored, because a file may still hold one that was replaced.
+     */
+    Optional<Instant> authorityEnd() {
+        return Arrays.stream(authorities)
+                .filter(authority -> Arrays.stream(chain).anyMatch(each -> isIssuedBy(each, authority)))
+                .map(authority -> authority.getNotAfter().toInstant())
+                .max(Comparator.naturalOrder());
+    }
+
+    private static boolean isIssuedBy(X509Certificate certificate, X509Certificate authority) {
+        if (!certificate.getIssuerX500Principal().equals(authority.getSubjectX500Principal())) {
+            return false;
+        }
+        try {
+            certificate.verify(authority.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException e) {
+            return false; // another CA with the same name
         }
     }
 

@@ -13,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.GeneralSecurityException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -32,9 +31,6 @@ public final class TlsCredentials {
     private static final Logger LOG = LoggerFactory.getLogger(TlsCredentials.class);
     private static final String PROTOCOL = "TLSv1.3";
 
-    /** The log tells the end of a certificate so many days before it, the last first. */
-    private static final int[] TOLD_DAYS = {1, 7, 30};
-
     /** Refuses files for a reason of its own. */
     @FunctionalInterface
     interface Check {
@@ -42,7 +38,7 @@ public final class TlsCredentials {
     }
 
     /** What the files led to, and how they were: a change of any is one of all. */
-    private record Loaded(JdkSslContext server, SslContext client, Instant end, List<Object> state) {}
+    private record Loaded(JdkSslContext server, SslContext client, List<Expiry> expiries, List<Object> state) {}
 
     private final NettyTransportConfig.TlsFiles files;
     private final Check check;
@@ -53,9 +49,6 @@ public final class TlsCredentials {
 
     /** Of the files that {@link #problem} is about. */
     private @Nullable List<Object> refusedState;
-
-    /** Days of the last warning about the certificate in force. */
-    private int toldDays = Integer.MAX_VALUE;
 
     TlsCredentials(NettyTransportConfig.TlsFiles files, Check check, InstantSource time) throws TransportException {
         this.files = files;
@@ -102,8 +95,7 @@ public final class TlsCredentials {
                 loaded = load();
                 problem = null;
                 refusedState = null;
-                toldDays = Integer.MAX_VALUE;
-                LOG.info("new connections use the renewed {}, which expires at {}", files.certificate(), loaded.end);
+                LOG.info("new connections use the renewed {}, which expires at {}", files.certificate(), loaded.expiries.get(0).end());
             } catch (TransportException e) {
                 refusedState = state;
                 problem = "the changed TLS files cannot be used, so the previous ones stay in use: " + e.getMessage();
@@ -113,17 +105,15 @@ public final class TlsCredentials {
         tellEnd();
     }
 
-    /** Returns operator warnings, if the certificate expires within 30 days or replaced files are invalid. */
+    /** Returns operator warnings, if the certificate or its CA expires within 30 days or replaced files are invalid. */
     public List<String> warnings() {
         List<String> words = new ArrayList<>(2);
         String refused = problem;
         if (refused != null) {
             words.add(refused);
         }
-        Instant end = loaded.end;
-        if (daysLeft(end) <= TOLD_DAYS[TOLD_DAYS.length - 1]) {
-            words.add(endWords(end));
-        }
+        Instant now = time.instant();
+        loaded.expiries.stream().filter(expiry -> expiry.isNear(now)).forEach(expiry -> words.add(expiry.message(now)));
         return words;
     }
 
@@ -145,7 +135,9 @@ public final class TlsCredentials {
                     .keyManager(read.key(), read.chain())
                     .endpointIdentificationAlgorithm("HTTPS")
                     .build();
-            return new Loaded(server, client, read.end(), state);
+            List<Expiry> expiries = new ArrayList<>(List.of(Expiry.ofCertificate(files, read.end())));
+            read.authorityEnd().ifPresent(end -> expiries.add(Expiry.ofAuthority(files, end)));
+            return new Loaded(server, client, expiries, state);
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
             throw CertificateFiles.unusable(files, e);
         }
@@ -166,34 +158,6 @@ public final class TlsCredentials {
     }
 
     private void tellEnd() {
-        Instant end = loaded.end;
-        long left = daysLeft(end);
-        if (left <= 0 && toldDays > 0) {
-            toldDays = 0;
-            LOG.error("{}", endWords(end));
-        }
-        for (int days : TOLD_DAYS) {
-            if (left <= days && toldDays > days) {
-                toldDays = days;
-                LOG.warn("{}", endWords(end));
-            }
-        }
-    }
-
-    /** Days that have begun; 0 or less when it is over. */
-    private long daysLeft(Instant end) {
-        return Math.floorDiv(
-                        Duration.between(time.instant(), end).toSeconds() - 1,
-                        Duration.ofDays(1).toSeconds())
-                + 1;
-    }
-
-    private String endWords(Instant end) {
-        long left = daysLeft(end);
-        String when = left <= 0
-                ? "expired at " + end + ": other hosts refuse it"
-                : "expires at " + end + ", in " + left + (left == 1 ? " day" : " days");
-        return "the certificate " + files.certificate() + " " + when
-                + "; replace it and its key, which are reloaded without a restart";
+        loaded.expiries.forEach(expiry -> expiry.log(LOG, time.instant()));
     }
 }

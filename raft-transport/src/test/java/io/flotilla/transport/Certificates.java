@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A certificate authority for tests, and what it issues. */
 final class Certificates {
+    static final int AUTHORITY_DAYS = 1000;
+
     private final Path directory;
     private final X509Bundle authority;
 
@@ -23,6 +25,7 @@ final class Certificates {
         this.authority = new CertificateBuilder()
                 .ecp256()
                 .subject("CN=" + name)
+                .notAfter(Instant.now().plus(AUTHORITY_DAYS, ChronoUnit.DAYS))
                 .setIsCertificateAuthority(true)
                 .buildSelfSigned();
         Files.writeString(ca(), authority.getCertificatePEM());

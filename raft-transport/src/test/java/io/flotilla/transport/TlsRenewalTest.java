@@ -6,6 +6,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.testkit.RecordingListener;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -106,6 +108,37 @@ class TlsRenewalTest {
         assertThat(lines().get(1)).contains("in 7 days");
         assertThat(lines().get(2)).contains("in 1 day;");
         assertThat(lines().get(3)).contains("expired at " + end);
+    }
+
+    @Test
+    void theExpiryOfTheIssuingAuthorityIsReportedAndThatOfOthersIsNot() throws Exception {
+        Instant start = Instant.now();
+        X509Bundle issued = certificates.issue(Certificates.proper(DEPLOYMENT, "a")
+                .notAfter(start.plus(2L * Certificates.AUTHORITY_DAYS, ChronoUnit.DAYS)));
+        NettyTransportConfig.TlsFiles files =
+                Objects.requireNonNull(certificates.host(DEPLOYMENT, "a").tls());
+        Files.writeString(files.certificate(), issued.getCertificatePEM());
+        Files.writeString(files.key(), issued.getPrivateKeyPEM());
+        X509Bundle replaced = new CertificateBuilder()
+                .ecp256()
+                .subject(issued.getCertificate().getIssuerX500Principal())
+                .notAfter(start.plus(1, ChronoUnit.DAYS))
+                .setIsCertificateAuthority(true)
+                .buildSelfSigned();
+        Files.writeString(files.ca(), replaced.getCertificatePEM() + Files.readString(files.ca()));
+        AtomicLong days = new AtomicLong(2);
+        TlsCredentials credentials =
+                new TlsCredentials(files, any -> {}, () -> start.plus(days.get(), ChronoUnit.DAYS));
+        assertThat(credentials.warnings()).isEmpty();
+
+        days.set(Certificates.AUTHORITY_DAYS - 10);
+        assertThat(credentials.warnings()).singleElement().asString().contains("ca.pem expires at");
+
+        days.set(Certificates.AUTHORITY_DAYS + 1);
+        credentials.look();
+        credentials.look();
+        assertThat(credentials.warnings()).singleElement().asString().contains("ca.pem expired at");
+        assertThat(lines()).isEqualTo(credentials.warnings());
     }
 
     private List<String> lines() {
