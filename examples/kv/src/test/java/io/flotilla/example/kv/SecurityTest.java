@@ -12,6 +12,7 @@ import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.security.ClientTls;
 import io.flotilla.example.kv.thrift.Op;
 import io.flotilla.example.kv.thrift.OpKind;
+import io.flotilla.transport.TlsCredentials;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -102,11 +104,17 @@ class SecurityTest extends NodesTestBase {
         TestNodes.await(() -> nodes.fails(5, 1, as("read", "members")));
         Path renewed = directory.resolve("renewed");
         nodes.succeeds(1, "certs", renewed.toString(), "--nodes=n1=127.0.0.1");
-        for (String file : List.of("ca.pem", "n1.pem", "n1.key")) {
-            Files.copy(renewed.resolve(file), pki(file), StandardCopyOption.REPLACE_EXISTING);
+        try (LogLines log = new LogLines(TlsCredentials.class.getName())) {
+            for (String file : List.of("ca.pem", "n1.pem", "n1.key")) {
+                Files.copy(renewed.resolve(file), pki(file), StandardCopyOption.REPLACE_EXISTING);
+            }
+            // The HTTPS and the Thrift port both reload, although no client connects.
+            TestNodes.await(() -> assertThat(log.text().lines())
+                    .filteredOn(line -> line.matches("kv-tls\\S* new connections use the renewed .*"))
+                    .extracting(line -> line.substring(0, line.indexOf(' ')))
+                    .satisfies(threads -> assertThat(Set.copyOf(threads)).hasSize(2)));
         }
-        TestNodes.await(() ->
-                nodes.succeeds(1, "members", "--tls.ca=" + renewed.resolve("ca.pem"), "--token=a-new-and-long-secret"));
+        nodes.succeeds(1, "members", "--tls.ca=" + renewed.resolve("ca.pem"), "--token=a-new-and-long-secret");
     }
 
     @Test

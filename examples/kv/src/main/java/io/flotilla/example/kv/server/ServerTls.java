@@ -13,8 +13,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
@@ -26,7 +26,7 @@ public final class ServerTls implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
     private static final int HANDSHAKE_MS = 10_000;
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
-    private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(5);
+    private static final long RELOAD_SECONDS = 5;
 
     private final TlsCredentials credentials;
     private final ClientAuth clientAuth;
@@ -34,14 +34,13 @@ public final class ServerTls implements AutoCloseable {
     private volatile JdkSslContext context;
 
     /** Does the costly steps of handshakes: no event loop waits for them. A connection has one here at most. */
-    private final ExecutorService steps;
+    private final ScheduledExecutorService steps;
 
     private final AtomicLong failures = new AtomicLong();
-    private final AtomicLong lookedNs = new AtomicLong(System.nanoTime());
     private final AtomicLong loggedNs = new AtomicLong(System.nanoTime() - PAUSE_NS);
 
     /**
-     * Reads PEM files; those that were replaced are read again in the background when a client connects.
+     * Reads PEM files; those that were replaced are read again in the background within 5 s.
      *
      * @param ca the authority
      * @param key PKCS#8 without a password
@@ -60,12 +59,12 @@ public final class ServerTls implements AutoCloseable {
             throw new IOException(e.getMessage(), e);
         }
         context = contextOf(credentials.context());
-        steps = Executors.newSingleThreadExecutor(new DefaultThreadFactory("kv-tls", true));
+        steps = Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("kv-tls", true));
+        var unused = steps.scheduleWithFixedDelay(credentials::look, RELOAD_SECONDS, RELOAD_SECONDS, TimeUnit.SECONDS);
     }
 
     /** The first handler of a new connection. */
     public SslHandler handler(Channel channel) {
-        lookNowAndThen();
         SslHandler handler = context().newHandler(channel.alloc(), steps);
         handler.setHandshakeTimeoutMillis(HANDSHAKE_MS);
         var unused = handler.handshakeFuture().addListener(done -> {
@@ -101,14 +100,6 @@ public final class ServerTls implements AutoCloseable {
                 clientAuth,
                 new String[] {"TLSv1.3"},
                 false);
-    }
-
-    private void lookNowAndThen() {
-        long now = System.nanoTime();
-        long last = lookedNs.get();
-        if (now - last > LOOK_NS && !steps.isShutdown() && lookedNs.compareAndSet(last, now)) {
-            steps.execute(credentials::look);
-        }
     }
 
     /** Once a second at most: strangers decide how often there is reason to. */
