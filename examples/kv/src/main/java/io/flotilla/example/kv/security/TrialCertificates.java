@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.security;
 
 import io.flotilla.example.kv.api.Role;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,8 +22,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Date;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -32,6 +34,7 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
@@ -42,43 +45,56 @@ import org.bouncycastle.util.IPAddress;
 /** Creates a CA, certificates for nodes and clients, and an auth file. Existing files are never replaced. */
 public final class TrialCertificates {
     private static final Duration VALIDITY = Duration.ofDays(365);
+    private static final Duration AUTHORITY_VALIDITY = Duration.ofDays(3650);
+    private static final String ROTATE = "create a new CA in an empty directory, and rotate as in docs/security.md";
     private static final X500Name AUTHORITY = new X500Name("CN=flotilla-kv trial CA");
 
     private final Path directory;
     private final SecureRandom random = new SecureRandom();
     private final List<Path> written = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
+    private final Instant now;
 
-    private TrialCertificates(Path directory) {
+    /**
+     * The result of {@link #create}.
+     *
+     * @param written the new files
+     * @param warnings problems with files that were kept, each with its remedy
+     */
+    public record Report(List<Path> written, List<String> warnings) {}
+
+    private TrialCertificates(Path directory, Instant now) {
         this.directory = directory;
+        this.now = now;
     }
 
     /**
-     * Writes whatever is missing, so a later call adds nodes to the same CA.
+     * Writes whatever is missing, so a later call adds nodes to the same CA. Blocks.
      *
-     * @param nodes the DNS name or IP address of each node, by host id
-     * @return the files that were written
+     * @param nodes the DNS names and IP addresses of each node, by host id
+     * @param now new certificates are valid from an hour before this time
+     * @throws IOException if a file cannot be used, or if the CA has expired
      */
-    public static List<Path> create(Path directory, String deployment, Map<String, String> nodes) throws IOException {
-        TrialCertificates files = new TrialCertificates(Files.createDirectories(directory));
+    public static Report create(Path directory, String deployment, Map<String, List<String>> nodes, Instant now)
+            throws IOException {
+        TrialCertificates files = new TrialCertificates(Files.createDirectories(directory), now);
         try {
             files.create(deployment, nodes);
         } catch (GeneralSecurityException | OperatorCreationException | IllegalArgumentException e) {
             throw new IOException("certificates cannot be created in " + directory + ": " + e.getMessage(), e);
         }
-        return files.written;
+        return new Report(files.written, files.warnings);
     }
 
-    private void create(String deployment, Map<String, String> nodes)
+    private void create(String deployment, Map<String, List<String>> nodes)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         KeyPair authority = authority();
-        for (Map.Entry<String, String> node : nodes.entrySet()) {
-            String host = node.getValue();
-            issue(
-                    node.getKey(),
-                    authority,
-                    new GeneralName(
-                            GeneralName.uniformResourceIdentifier, "flotilla://" + deployment + "/" + node.getKey()),
-                    new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host));
+        for (Map.Entry<String, List<String>> node : nodes.entrySet()) {
+            Set<GeneralName> names = new LinkedHashSet<>();
+            names.add(new GeneralName(
+                    GeneralName.uniformResourceIdentifier, "flotilla://" + deployment + "/" + node.getKey()));
+            node.getValue().forEach(host -> names.add(alternativeName(host)));
+            issue(node.getKey(), authority, names.toArray(GeneralName[]::new));
         }
         StringBuilder rules = new StringBuilder("# ROLE token NAME SECRET, or ROLE cert COMMON_NAME\n");
         for (Role role : List.of(Role.READ, Role.WRITE, Role.ADMIN)) {
@@ -93,14 +109,21 @@ public final class TrialCertificates {
         write("auth.conf", rules.toString(), false);
     }
 
+    /** A certificate holds an absolute DNS name without its trailing dot. */
+    private static GeneralName alternativeName(String host) {
+        return IPAddress.isValid(host)
+                ? new GeneralName(GeneralName.iPAddress, host)
+                : new GeneralName(GeneralName.dNSName, host.replaceFirst("\\.$", ""));
+    }
+
     private KeyPair authority() throws IOException, GeneralSecurityException, OperatorCreationException {
         if (Files.exists(directory.resolve("ca.pem"))) {
-            X509Certificate ca = (X509Certificate) CertificateFactory.getInstance("X.509")
-                    .generateCertificate(new ByteArrayInputStream(readPem("ca.pem")));
+            X509Certificate ca = readCertificate("ca.pem");
             if (!AUTHORITY.equals(
                     X500Name.getInstance(ca.getSubjectX500Principal().getEncoded()))) {
                 throw new IOException(directory + " has another CA; use an empty directory");
             }
+            checkAuthority(ca.getNotAfter().toInstant());
             return new KeyPair(
                     ca.getPublicKey(),
                     KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(readPem("ca.key"))));
@@ -110,19 +133,43 @@ public final class TrialCertificates {
                 "ca",
                 keys,
                 keys,
-                builder(AUTHORITY, keys)
+                builder(AUTHORITY, keys, AUTHORITY_VALIDITY)
                         .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
                         .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign)));
         return keys;
     }
 
+    private void checkAuthority(Instant end) throws IOException {
+        if (end.isBefore(now)) {
+            throw new IOException("the CA " + directory.resolve("ca.pem") + " expired at " + end + "; " + ROTATE);
+        }
+        if (end.isBefore(now.plus(VALIDITY))) {
+            warnings.add("the CA expires at " + end + ", before a new certificate would; " + ROTATE);
+        }
+    }
+
+    private void checkKept(String name, GeneralName... wanted) throws IOException, GeneralSecurityException {
+        X509Certificate kept = readCertificate(name + ".pem");
+        String remedy = "; delete it and " + name + ".key, and run this command again";
+        if (kept.getNotAfter().toInstant().isBefore(now)) {
+            warnings.add(name + ".pem expired at " + kept.getNotAfter().toInstant() + remedy);
+        }
+        GeneralNames names = GeneralNames.fromExtensions(
+                new X509CertificateHolder(kept.getEncoded()).getExtensions(), Extension.subjectAlternativeName);
+        List<GeneralName> present = names == null ? List.of() : List.of(names.getNames());
+        if (!present.containsAll(List.of(wanted))) {
+            warnings.add(name + ".pem lacks one of the given names, or is for another deployment" + remedy);
+        }
+    }
+
     private void issue(String name, KeyPair authority, GeneralName... names)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         if (Files.exists(directory.resolve(name + ".pem"))) {
+            checkKept(name, names);
             return;
         }
         KeyPair keys = newKeys();
-        X509v3CertificateBuilder certificate = builder(new X500Name("CN=" + name), keys);
+        X509v3CertificateBuilder certificate = builder(new X500Name("CN=" + name), keys, VALIDITY);
         KeyPurposeId[] purposes = {KeyPurposeId.id_kp_clientAuth, KeyPurposeId.id_kp_serverAuth};
         certificate.addExtension(
                 Extension.extendedKeyUsage,
@@ -134,13 +181,13 @@ public final class TrialCertificates {
         sign(name, keys, authority, certificate);
     }
 
-    private X509v3CertificateBuilder builder(X500Name subject, KeyPair keys) {
-        Instant from = Instant.now().minus(Duration.ofHours(1));
+    private X509v3CertificateBuilder builder(X500Name subject, KeyPair keys, Duration validity) {
+        Instant from = now.minus(Duration.ofHours(1));
         return new JcaX509v3CertificateBuilder(
                 AUTHORITY,
                 new BigInteger(127, random),
                 Date.from(from),
-                Date.from(from.plus(VALIDITY)),
+                Date.from(from.plus(validity)),
                 subject,
                 keys.getPublic());
     }
@@ -177,6 +224,12 @@ public final class TrialCertificates {
     private static String pem(String type, byte[] bytes) {
         return "-----BEGIN " + type + "-----\n"
                 + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes) + "\n-----END " + type + "-----\n";
+    }
+
+    private X509Certificate readCertificate(String name) throws IOException, GeneralSecurityException {
+        try (InputStream in = Files.newInputStream(directory.resolve(name))) {
+            return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
+        }
     }
 
     private byte[] readPem(String name) throws IOException {
