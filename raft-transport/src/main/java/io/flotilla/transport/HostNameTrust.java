@@ -3,20 +3,12 @@ package io.flotilla.transport;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.Collection;
-import java.util.List;
-import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/**
- * Trusts as the JDK does, and knows one kind of names more: those with an underscore, as containers have them. The JDK compares no certificate with a name that the
- * rules for Internet hosts do not allow. Thread safe.
- */
+/** Trusts as the JDK does, and also verifies the names that need {@link CertificateNames}. Thread safe. */
 final class HostNameTrust extends X509ExtendedTrustManager {
-    private static final int DNS_NAME = 2;
-
     private final X509ExtendedTrustManager jdk;
 
     HostNameTrust(X509ExtendedTrustManager jdk) {
@@ -37,36 +29,13 @@ final class HostNameTrust extends X509ExtendedTrustManager {
             throws CertificateException {
         jdk.checkServerTrusted(chain, authType, engine);
         String name = engine.getPeerHost();
-        if (isBeyondJdk(name) && !isFor(chain[0], name)) {
-            throw new CertificateException("No subject alternative DNS name matching " + name + " found.");
+        if (isBeyondJdk(name)) {
+            CertificateNames.verify(chain[0], name);
         }
     }
 
     private static boolean isBeyondJdk(String name) {
-        if (name == null || name.indexOf('_') < 0) {
-            return false;
-        }
-        try {
-            return new SNIHostName(name).getAsciiName().isEmpty();
-        } catch (IllegalArgumentException e) {
-            return true;
-        }
-    }
-
-    private static boolean isFor(X509Certificate certificate, String name) throws CertificateException {
-        Collection<List<?>> names = certificate.getSubjectAlternativeNames();
-        return names != null
-                && names.stream()
-                        .anyMatch(each -> Integer.valueOf(DNS_NAME).equals(each.get(0))
-                                && each.get(1) instanceof String pattern
-                                && matches(pattern, name));
-    }
-
-    /** A star stands for the first label alone. */
-    private static boolean matches(String pattern, String name) {
-        int dot = name.indexOf('.');
-        return pattern.equalsIgnoreCase(name)
-                || (dot > 0 && pattern.startsWith("*.") && pattern.substring(1).equalsIgnoreCase(name.substring(dot)));
+        return name != null && CertificateNames.needsOwnCheck(name);
     }
 
     @Override

@@ -34,6 +34,9 @@ class HostNamesTest {
         "kv_node_2.local,  *.local,         true",
         "kv_node_2.a.local,*.local,         false",
         "kv_node_2,        kv_node_3,       false",
+        "kv-2.local.,      kv-2.local,      true",
+        "kv-2.local.,      kv-2.local.,     true",
+        "kv-2.local.,      kv-3.local,      false",
         "kv-node-2,        kv-node-2,       true",
         "kv-node-2,        kv_node_2,       false",
     })

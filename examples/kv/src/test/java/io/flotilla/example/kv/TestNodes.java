@@ -45,6 +45,7 @@ final class TestNodes implements AutoCloseable {
 
     private final Path directory;
     private final Map<Integer, KvNode> running = new ConcurrentHashMap<>();
+    private final Map<Integer, String> names = new ConcurrentHashMap<>();
     private final List<Integer> ports;
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -59,16 +60,25 @@ final class TestNodes implements AutoCloseable {
         return directory.resolve("n" + node);
     }
 
+    /** Uses a host name in the node's addresses. It must resolve to 127.0.0.1. */
+    void name(int node, String name) {
+        names.put(node, name);
+    }
+
+    private String host(int node) {
+        return names.getOrDefault(node, "127.0.0.1");
+    }
+
     String http(int node) {
-        return "127.0.0.1:" + ports.get(node - 1);
+        return host(node) + ":" + ports.get(node - 1);
     }
 
     String thrift(int node) {
-        return "127.0.0.1:" + ports.get(MAX_NODES + node - 1);
+        return host(node) + ":" + ports.get(MAX_NODES + node - 1);
     }
 
     String raft(int node) {
-        return "127.0.0.1:" + ports.get(raftPorts + node - 1);
+        return host(node) + ":" + ports.get(raftPorts + node - 1);
     }
 
     /** Gives every node another Raft address from its next start on. */

@@ -10,12 +10,10 @@ import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.config.TextFile;
-import io.flotilla.example.kv.security.ClientTls;
+import io.flotilla.example.kv.security.NodeHttpClient;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -71,7 +69,7 @@ final class Endpoints {
     /** Of one request. */
     Duration timeout = Duration.ofSeconds(40);
 
-    private @Nullable HttpClient http;
+    private @Nullable NodeHttpClient http;
     private int current;
 
     /** Builds a path with a query from names and values; null values are left out. */
@@ -99,12 +97,11 @@ final class Endpoints {
     /** Returns a successful response, and otherwise throws {@link CommandFailure}. */
     HttpResponse<byte[]> send(String method, String target, byte[] body) throws IOException {
         List<String> failures = new ArrayList<>();
-        HttpClient client = client();
+        NodeHttpClient client = client();
         for (int i = 0; i < addresses.size(); i++, current++) {
             String address = addresses.get(current % addresses.size());
-            HttpRequest request = request(address, method, target, body);
             try {
-                HttpResponse<byte[]> response = client.send(request, HttpResponse.BodyHandlers.ofByteArray());
+                HttpResponse<byte[]> response = client.send(node(address), request(address, method, target, body), HttpResponse.BodyHandlers.ofByteArray());
                 if (response.statusCode() < 300) {
                     return response;
                 }
@@ -164,7 +161,7 @@ final class Endpoints {
                 message);
     }
 
-    private HttpClient client() throws IOException {
+    private NodeHttpClient client() throws IOException {
         if (http == null) {
             if ((certificate == null) != (key == null) || (certificate != null && ca == null)) {
                 throw new CommandFailure(
@@ -174,20 +171,23 @@ final class Endpoints {
             if (token != null && !token.matches("[!-~]+")) {
                 throw new CommandFailure(CommandFailure.USAGE, "the token must be printable ASCII without spaces");
             }
-            HttpClient.Builder builder =
-                    HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_TIMEOUT);
-            http = (ca == null ? builder : builder.sslContext(ClientTls.context(ca, certificate, key))).build();
+            http = new NodeHttpClient(CONNECT_TIMEOUT, ca, certificate, key);
         }
         return http;
     }
 
-    private HttpRequest request(String address, String method, String target, byte[] body) {
+    private static HostPort node(String address) {
+        try {
+            return HostPort.parse(address.strip().replaceFirst("^https?://", "").replaceFirst("/$", ""));
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(CommandFailure.USAGE, "--endpoints: " + e.getMessage());
+        }
+    }
+
+    private HttpRequest request(String address, String method, String target, byte[] body) throws ConnectException {
         try {
             boolean secure = address.startsWith("https://") || (ca != null && !address.startsWith("http://"));
-            HostPort node = HostPort.parse(
-                    address.strip().replaceFirst("^https?://", "").replaceFirst("/$", ""));
-            HttpRequest.Builder request = HttpRequest.newBuilder(
-                            URI.create((secure ? "https://" : "http://") + node + target))
+            HttpRequest.Builder request = HttpRequest.newBuilder(NodeHttpClient.uri(secure, node(address), target))
                     .timeout(timeout)
                     .method(method, HttpRequest.BodyPublishers.ofByteArray(body))
                     .header(

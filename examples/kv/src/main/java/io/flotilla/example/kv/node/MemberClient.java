@@ -12,14 +12,10 @@ import io.flotilla.example.kv.api.SeedInfo;
 import io.flotilla.example.kv.api.StrictJson;
 import io.flotilla.example.kv.config.ClientSettings;
 import io.flotilla.example.kv.config.KvConfig;
-import io.flotilla.example.kv.security.ClientTls;
+import io.flotilla.example.kv.security.NodeHttpClient;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetAddress;
-import java.net.URI;
 import java.net.URLEncoder;
-import java.net.UnknownHostException;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -30,19 +26,16 @@ final class MemberClient {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private final HttpClient http;
+    private final NodeHttpClient http;
     private final ClientSettings settings;
 
     /** Members are expected to use HTTPS if this node does. */
     MemberClient(KvConfig config) throws IOException {
         settings = config.clients();
         KvConfig.Tls tls = config.tls();
-        HttpClient.Builder builder =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_TIMEOUT);
-        http = (settings.https() && tls != null
-                        ? builder.sslContext(ClientTls.context(tls.ca(), tls.certificate(), tls.key()))
-                        : builder)
-                .build();
+        http = settings.https() && tls != null
+                ? new NodeHttpClient(CONNECT_TIMEOUT, tls.ca(), tls.certificate(), tls.key())
+                : new NodeHttpClient(CONNECT_TIMEOUT, null, null, null);
     }
 
     /** Asks a seed whether it belongs to a cluster. */
@@ -102,26 +95,15 @@ final class MemberClient {
                         + (zone.isEmpty() ? "" : "&zone=" + zone));
     }
 
-    /** URIs have no names with underscores, as containers have them: those are looked up here. */
-    private URI uri(HostPort member, String target) throws UnknownHostException {
-        String scheme = settings.https() ? "https://" : "http://";
-        URI named = URI.create(scheme + member + target);
-        if (named.getHost() != null) {
-            return named;
-        }
-        InetAddress address = InetAddress.getByName(member.host());
-        return URI.create(scheme + new HostPort(address.getHostAddress(), member.port()) + target);
-    }
-
     private HttpResponse<String> send(HostPort member, String method, String target) throws JoinException {
         try {
-            HttpRequest.Builder request = HttpRequest.newBuilder(uri(member, target))
+            HttpRequest.Builder request = HttpRequest.newBuilder(NodeHttpClient.uri(settings.https(), member, target))
                     .method(method, HttpRequest.BodyPublishers.noBody())
                     .timeout(TIMEOUT);
             if (settings.token() != null) {
                 request.header("Authorization", "Bearer " + settings.token());
             }
-            return http.send(request.build(), HttpResponse.BodyHandlers.ofString(UTF_8));
+            return http.send(member, request.build(), HttpResponse.BodyHandlers.ofString(UTF_8));
         } catch (IOException | IllegalArgumentException e) {
             String why = e instanceof ConnectException ? "connection failed" : String.valueOf(e.getMessage());
             throw new JoinException(

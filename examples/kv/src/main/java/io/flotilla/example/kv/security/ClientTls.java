@@ -4,8 +4,16 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** TLS for clients of a node's HTTP port. */
@@ -14,15 +22,38 @@ public final class ClientTls {
 
     /** Reads PEM files. Without a certificate and key, the client only verifies the server. */
     public static SSLContext context(Path ca, @Nullable Path certificate, @Nullable Path key) throws IOException {
+        return context(ca, certificate, key, null);
+    }
+
+    /** @param serverName the name that servers must have in their certificate; null for the name that is dialled */
+    static SSLContext context(Path ca, @Nullable Path certificate, @Nullable Path key, @Nullable String serverName)
+            throws IOException {
         try {
-            SslContextBuilder builder =
-                    SslContextBuilder.forClient().sslProvider(SslProvider.JDK).trustManager(ca.toFile());
+            SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
+            if (serverName == null) {
+                builder.trustManager(ca.toFile());
+            } else {
+                builder.trustManager(new NamedServerTrust(trust(ca), serverName));
+            }
             if (certificate != null && key != null) {
                 builder.keyManager(certificate.toFile(), key.toFile());
             }
             return ((JdkSslContext) builder.build()).context();
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | GeneralSecurityException e) {
             throw new IOException("a TLS file cannot be used: " + e.getMessage(), e);
         }
+    }
+
+    private static X509TrustManager trust(Path ca) throws IOException, GeneralSecurityException {
+        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+        store.load(null, null);
+        try (InputStream in = Files.newInputStream(ca)) {
+            for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                store.setCertificateEntry(Integer.toString(store.size()), each);
+            }
+        }
+        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        factory.init(store);
+        return (X509TrustManager) factory.getTrustManagers()[0];
     }
 }

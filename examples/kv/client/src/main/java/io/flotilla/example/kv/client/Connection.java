@@ -19,8 +19,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
 import org.apache.thrift.TApplicationException;
 import org.apache.thrift.TBase;
 import org.apache.thrift.TException;
@@ -118,15 +116,7 @@ final class Connection {
         socket.setTcpNoDelay(true);
         socket.connect(new InetSocketAddress(named.getHostString(), named.getPort()), CONNECT_MS);
         socket.setSoTimeout(2 * CONNECT_MS);
-        if (tls == null) {
-            return socket;
-        }
-        SSLSocket secure =
-                (SSLSocket) tls.getSocketFactory().createSocket(socket, named.getHostString(), named.getPort(), true);
-        SSLParameters parameters = secure.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        secure.setSSLParameters(parameters);
-        return secure;
+        return tls == null ? socket : TlsSockets.secure(tls, socket, named);
     }
 
     private static void writeFrame(DataOutputStream out, String method, int sequence, TBase<?, ?> arguments)

@@ -1,0 +1,106 @@
+package io.flotilla.example.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.example.kv.security.ClientTls;
+import io.flotilla.example.kv.thrift.KeyValueException;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Host names with TLS. The scenario runs in its own JVM, which resolves names from a hosts file and not through DNS. */
+class HostNamesTest {
+    @Test
+    void namesWithAnUnderscoreOrATrailingDotWorkAndAreVerified(@TempDir Path directory) throws Exception {
+        Path hosts = Files.writeString(
+                directory.resolve("hosts"), "127.0.0.1 localhost kv_1 kv-2.test. wrong_name wrong.test.\n");
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1"));
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .filter(flag -> flag.startsWith("--add-opens") || flag.startsWith("--enable-native-access"))
+                .forEach(command::add);
+        command.addAll(List.of(
+                "-Djdk.net.hosts.file=" + hosts,
+                "-cp",
+                System.getProperty("java.class.path"),
+                Scenario.class.getName(),
+                directory.toString()));
+        Path output = directory.resolve("output");
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(2 * TestNodes.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+        assertThat(process.exitValue()).as(Files.readString(output)).isZero();
+    }
+
+    /** Exits with 1 if an assertion fails. */
+    static final class Scenario {
+        private final Path pki;
+        private final TestNodes nodes;
+
+        private Scenario(Path directory, TestNodes nodes) {
+            this.pki = directory.resolve("pki");
+            this.nodes = nodes;
+        }
+
+        public static void main(String[] args) throws IOException {
+            Path directory = Path.of(args[0]);
+            try (TestNodes nodes = new TestNodes(directory)) {
+                new Scenario(directory, nodes).run();
+            }
+        }
+
+        private void run() throws IOException {
+            nodes.succeeds(1, "certs", pki.toString(), "--nodes=n1=kv_1,n2=kv-2.test.");
+            nodes.name(1, "kv_1");
+            nodes.name(2, "kv-2.test.");
+            nodes.launch(
+                    nodes.seeds(1, 2) + " --groups=1 --http.tls --tls.ca=" + pki.resolve("ca.pem") + " --tls.cert="
+                            + pki.resolve("n#.pem") + " --tls.key=" + pki.resolve("n#.key"),
+                    1,
+                    2);
+            String ca = "--tls.ca=" + pki.resolve("ca.pem");
+            TestNodes.await(() -> nodes.succeeds(1, "put", "a", "1", ca));
+            for (int node : List.of(1, 2)) {
+                TestNodes.await(
+                        () -> assertThat(nodes.succeeds(node, "get", "a", ca)).isEqualTo("1\n"));
+                assertThat(read(node, TestNodes.TIMEOUT)).asString().isEqualTo("1");
+            }
+
+            Path other = pki.resolveSibling("other");
+            nodes.succeeds(1, "certs", other.toString(), "--nodes=n1=kv_1");
+            assertThat(nodes.fails(4, 1, "get", "a", "--tls.ca=" + other.resolve("ca.pem")))
+                    .contains("TLS with");
+            for (String wrong : List.of("wrong_name", "wrong.test.")) {
+                nodes.name(1, wrong);
+                assertThat(nodes.fails(4, 1, "get", "a", ca)).contains("No subject alternative DNS name");
+                assertThatThrownBy(() -> read(1, Duration.ofSeconds(1))).hasCauseInstanceOf(KeyValueException.class);
+            }
+        }
+
+        private byte[] read(int node, Duration timeout) throws IOException {
+            try (KvClient client = KvClient.connect(
+                    List.of(nodes.thrift(node)),
+                    timeout,
+                    ClientTls.context(
+                            pki.resolve("ca.pem"), pki.resolve("client-read.pem"), pki.resolve("client-read.key")))) {
+                return client.get("a").join().getValue();
+            }
+        }
+    }
+}
