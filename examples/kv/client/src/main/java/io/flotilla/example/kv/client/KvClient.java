@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Futures fail with {@link KeyValueException}. Reads, and writes that certainly had no effect, are retried until the
  * timeout. A write whose connection breaks is not: it fails with the outcome {@code UNKNOWN}. Calls that are in flight
  * together may be applied in any order. Callbacks run on the client's threads, and must not block. Arrays must not be
- * changed until their call completes.
+ * changed until their call completes. A key or prefix with an unpaired surrogate fails with {@code NOT_APPLIED}.
  */
 public final class KvClient implements AutoCloseable {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
@@ -72,67 +72,62 @@ public final class KvClient implements AutoCloseable {
 
     /** Reads a key. A read that is not linearizable may be stale. */
     public CompletableFuture<Value> get(String key, boolean linearizable) {
-        byte[] bytes = key.getBytes(UTF_8);
-        return send(
+        return withUtf8(key, bytes -> send(
                 "get",
                 bytes,
                 bytes.length,
                 false,
                 new KeyValue.get_args().setKey(bytes).setLinearizable(linearizable),
                 KeyValue.get_result::new,
-                KeyValue.get_result::getSuccess);
+                KeyValue.get_result::getSuccess));
     }
 
     /** Stores a value, and returns its revision. Fails with the outcome {@code APPLIED} if only that number is lost. */
     public CompletableFuture<Long> put(String key, byte[] value) {
-        byte[] bytes = key.getBytes(UTF_8);
-        return send(
+        return withUtf8(key, bytes -> send(
                 "put",
                 bytes,
                 bytes.length + value.length,
                 true,
                 new KeyValue.put_args().setKey(bytes).setValue(value),
                 KeyValue.put_result::new,
-                KeyValue.put_result::getSuccess);
+                KeyValue.put_result::getSuccess));
     }
 
     /** Removes a key, whether or not it exists. */
     public CompletableFuture<@Nullable Void> remove(String key) {
-        byte[] bytes = key.getBytes(UTF_8);
-        return send(
+        return withUtf8(key, bytes -> send(
                 "remove",
                 bytes,
                 bytes.length,
                 true,
                 new KeyValue.remove_args().setKey(bytes),
                 KeyValue.remove_result::new,
-                result -> null);
+                result -> null));
     }
 
     /** As {@link #put}, if the key has this revision; 0 means absent. Otherwise the exception has the current revision. */
     public CompletableFuture<Long> putIf(String key, byte[] value, long ifRevision) {
-        byte[] bytes = key.getBytes(UTF_8);
-        return send(
+        return withUtf8(key, bytes -> send(
                 "putIf",
                 bytes,
                 bytes.length + value.length,
                 true,
                 new KeyValue.putIf_args().setKey(bytes).setValue(value).setIfRevision(ifRevision),
                 KeyValue.putIf_result::new,
-                KeyValue.putIf_result::getSuccess);
+                KeyValue.putIf_result::getSuccess));
     }
 
     /** As {@link #remove}, if the key has this revision. Otherwise the exception has the current revision. */
     public CompletableFuture<Long> removeIf(String key, long ifRevision) {
-        byte[] bytes = key.getBytes(UTF_8);
-        return send(
+        return withUtf8(key, bytes -> send(
                 "removeIf",
                 bytes,
                 bytes.length,
                 true,
                 new KeyValue.removeIf_args().setKey(bytes).setIfRevision(ifRevision),
                 KeyValue.removeIf_result::new,
-                KeyValue.removeIf_result::getSuccess);
+                KeyValue.removeIf_result::getSuccess));
     }
 
     /** Runs up to 1,000 operations, atomically within each group but not across groups. Check each reply for a failure. */
@@ -160,8 +155,7 @@ public final class KvClient implements AutoCloseable {
      * @param limit 1 to 1,000
      */
     public CompletableFuture<Page> scan(String prefix, byte[] after, int limit) {
-        byte[] bytes = prefix.getBytes(UTF_8);
-        return send(
+        return withUtf8(prefix, bytes -> send(
                 "scan",
                 null,
                 bytes.length + after.length,
@@ -172,7 +166,20 @@ public final class KvClient implements AutoCloseable {
                         .setLimit(limit)
                         .setLinearizable(true),
                 KeyValue.scan_result::new,
-                KeyValue.scan_result::getSuccess);
+                KeyValue.scan_result::getSuccess));
+    }
+
+    /** Refuses an unpaired surrogate, which would be encoded as a question mark and so name another key. */
+    private static <T extends @Nullable Object> CompletableFuture<T> withUtf8(
+            String key, Function<byte[], CompletableFuture<T>> call) {
+        for (int i = 0; i < key.length(); i += Character.charCount(key.codePointAt(i))) {
+            if (Character.getType(key.codePointAt(i)) == Character.SURROGATE) {
+                return CompletableFuture.failedFuture(new KeyValueException(
+                        Outcome.NOT_APPLIED,
+                        "the key or prefix has an unpaired surrogate at index " + i + "; use valid Unicode"));
+            }
+        }
+        return call.apply(key.getBytes(UTF_8));
     }
 
     /** An oversized frame would close the connection that other calls share, so it is refused here. */
