@@ -11,6 +11,7 @@ import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.config.NodeRecord;
 import io.flotilla.example.kv.http.HttpLimits;
 import io.flotilla.example.kv.http.HttpServer;
+import io.flotilla.example.kv.node.DnsCache;
 import io.flotilla.example.kv.node.GroupMachines;
 import io.flotilla.example.kv.node.HostWiring;
 import io.flotilla.example.kv.node.Joining;
@@ -135,6 +136,7 @@ public final class KvNode implements AutoCloseable {
 
     /** Starts a node and serves until the process is told to stop. */
     public static void main(String[] args) {
+        DnsCache.shorten();
         int exitCode = run(List.of(args));
         if (exitCode != 0) {
             System.exit(exitCode);

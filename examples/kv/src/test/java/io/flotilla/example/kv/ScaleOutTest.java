@@ -58,6 +58,20 @@ class ScaleOutTest extends NodesTestBase {
     }
 
     @Test
+    void aClusterGrownWithJoinFindsItselfAfterAllAddressesChange() {
+        String join = "--join=" + nodes.http(1);
+        nodes.start(nodes.members(1) + " --groups=1", 1);
+        nodes.start(join, 2);
+        nodes.start(join, 3);
+        nodes.fill(1, 5);
+        nodes.stop(1, 2, 3);
+        nodes.changeRaftAddresses();
+        nodes.launch(nodes.members(1), 1);
+        nodes.start(join, 2, 3);
+        nodes.assertFilled(3, 5);
+    }
+
+    @Test
     void wipedSeedsWaitForTheSeedThatKeepsItsData() {
         String flags = nodes.seeds(1, 2, 3);
         nodes.start(flags + " --groups=2", 1, 2, 3);

@@ -101,7 +101,7 @@ public final class NodeParts implements AutoCloseable {
         repeat(access::reload);
         repeat(backups::expire);
         repeat(cluster::reconcile);
-        if (config.cluster().expect() > 0) {
+        if (!config.cluster().seeds().isEmpty()) {
             repeat(new AddressRefresh(config, host, book));
         }
     }
