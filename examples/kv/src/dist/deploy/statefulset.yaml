@@ -1,7 +1,9 @@
 # Needs the image from the Dockerfile, and a secret with a certificate for every pod:
-#   flotilla-kv certs pki --nodes=kv-0=kv-0.kv,kv-1=kv-1.kv,kv-2=kv-2.kv
+#   flotilla-kv certs pki --nodes=kv-0=kv-0.kv,kv-1=kv-1.kv,kv-2=kv-2.kv \
+#     '--names=localhost,kv,kv-client,kv-client.default.svc,kv-client.default.svc.cluster.local,*.kv.default.svc.cluster.local'
 #   mkdir secret && cp pki/ca.pem pki/auth.conf pki/kv-* secret
 #   kubectl create secret generic kv --from-file=secret
+# Replace "default" with your namespace. To apply a changed template, see "Kubernetes" in docs/operations.md.
 # Before scaling down, run "flotilla-kv remove" for the pod and delete its volume claim afterwards.
 apiVersion: v1
 kind: Service
@@ -14,6 +16,17 @@ spec:
   selector: { app: kv }
   ports:
     - { name: raft, port: 7001 }
+    - { name: https, port: 7002 }
+    - { name: thrift, port: 7003 }
+---
+# For clients: only ready pods receive requests.
+apiVersion: v1
+kind: Service
+metadata:
+  name: kv-client
+spec:
+  selector: { app: kv }
+  ports:
     - { name: https, port: 7002 }
     - { name: thrift, port: 7003 }
 ---
@@ -33,7 +46,10 @@ metadata:
 spec:
   serviceName: kv
   replicas: 3
+  # No pod is ready before its peers run, so OrderedReady would never start the second one.
   podManagementPolicy: Parallel
+  # With Parallel, a rolling update can delete a pod while another is down, and it ignores the disruption budget.
+  updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app: kv }
   template:
@@ -41,12 +57,36 @@ spec:
       labels: { app: kv }
     spec:
       enableServiceLinks: false
-      securityContext: { runAsNonRoot: true, fsGroup: 10001 }
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        seccompProfile: { type: RuntimeDefault }
+      affinity:
+        podAntiAffinity:
+          # Preferred, so that a trial on one machine starts. Make it required in production.
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: { app: kv }
       containers:
         - name: kv
           image: flotilla-kv
           imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          resources:
+            requests: { cpu: "1", memory: 2Gi }
+            limits: { memory: 2Gi }
           env:
+            # The rest is for network buffers and the page cache.
+            - { name: JAVA_OPTS, value: "-XX:MaxRAMPercentage=40" }
             - name: POD
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
@@ -72,7 +112,10 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secret, mountPath: /secret, readOnly: true }
+            # The JVM unpacks native libraries here.
+            - { name: tmp, mountPath: /tmp }
       volumes:
+        - { name: tmp, emptyDir: {} }
         - name: secret
           secret: { secretName: kv, defaultMode: 0440 }
   volumeClaimTemplates:

@@ -1,0 +1,73 @@
+package io.flotilla.example.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import io.flotilla.transport.CertificateNames;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** The files that the archive ships for Kubernetes and Grafana. */
+class DeploymentFilesTest extends NodesTestBase {
+    private static final Path FILES = Path.of("src/dist");
+
+    @Test
+    void theCertificatesOfTheManifestHaveTheNamesThatClientsUse() throws Exception {
+        List<String> command = new ArrayList<>(List.of("certs", directory.toString()));
+        Pattern.compile("--(nodes|names)=[^\\s']+")
+                .matcher(manifest())
+                .results()
+                .map(MatchResult::group)
+                .forEach(command::add);
+        nodes.succeeds(1, command.toArray(String[]::new));
+
+        try (InputStream in = Files.newInputStream(directory.resolve("kv-1.pem"))) {
+            X509Certificate certificate =
+                    (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
+            for (String name : List.of(
+                    "kv-1.kv", "kv", "kv-client", "kv-client.default.svc", "kv-1.kv.default.svc.cluster.local", "localhost")) {
+                CertificateNames.verify(certificate, name);
+            }
+        }
+    }
+
+    @Test
+    void theManifestNeverRollsPodsByItselfAndMeetsTheRestrictedStandard() throws IOException {
+        assertThat(manifest().lines().map(String::strip))
+                .contains(
+                        "updateStrategy: { type: OnDelete }",
+                        "runAsNonRoot: true",
+                        "seccompProfile: { type: RuntimeDefault }",
+                        "allowPrivilegeEscalation: false",
+                        "capabilities: { drop: [ALL] }");
+    }
+
+    @Test
+    void statPanelsShowOnlyCurrentValues() throws IOException {
+        assertThat(JsonParser.parseString(Files.readString(FILES.resolve("monitoring/dashboard.json")))
+                        .getAsJsonObject()
+                        .getAsJsonArray("panels")
+                        .asList()
+                        .stream()
+                        .map(JsonElement::getAsJsonObject)
+                        .filter(panel -> panel.get("type").getAsString().equals("stat"))
+                        .flatMap(panel -> panel.getAsJsonArray("targets").asList().stream())
+                        .map(JsonElement::toString))
+                .isNotEmpty()
+                .allSatisfy(target -> assertThat(target).contains("\"instant\":true", "\"range\":false"));
+    }
+
+    private static String manifest() throws IOException {
+        return Files.readString(FILES.resolve("deploy/statefulset.yaml"));
+    }
+}
