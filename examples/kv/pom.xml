@@ -7,6 +7,7 @@
   <artifactId>flotilla-example-kv</artifactId>
   <name>Flotilla example: a replicated key-value store</name>
 
+  <!-- src/dist/THIRD-PARTY-NOTICES.txt lists every runtime dependency. -->
   <dependencies>
     <dependency><groupId>org.lmdbjava</groupId><artifactId>lmdbjava</artifactId></dependency>
     <!-- The HTTP front end. -->
