@@ -95,7 +95,10 @@ public final class TlsCredentials {
                 loaded = load();
                 problem = null;
                 refusedState = null;
-                LOG.info("new connections use the renewed {}, which expires at {}", files.certificate(), loaded.expiries.get(0).end());
+                LOG.info(
+                        "new connections use the renewed {}, which expires at {}",
+                        files.certificate(),
+                        loaded.expiries.get(0).end());
             } catch (TransportException e) {
                 refusedState = state;
                 problem = "the changed TLS files cannot be used, so the previous ones stay in use: " + e.getMessage();

@@ -25,14 +25,16 @@ class CertsCommandTest extends NodesTestBase {
                         .err())
                 .hasLineCount(1)
                 .contains("b.pem lacks one of the given names");
-        assertThat(nodes.fails(2, 1, "certs", directory.toString(), "--nodes=a")).contains("ID=HOST");
+        assertThat(nodes.fails(2, 1, "certs", directory.toString(), "--nodes=a"))
+                .contains("ID=HOST");
     }
 
     @Test
     void theAuthorityOutlivesRenewedCertificates() throws Exception {
         createDaysAgo(400);
 
-        assertThat(nodes.cli(1, "certs", directory.toString(), "--nodes=a=a,b=b").err())
+        assertThat(nodes.cli(1, "certs", directory.toString(), "--nodes=a=a,b=b")
+                        .err())
                 .contains("a.pem expired at", "client-read.pem expired at")
                 .doesNotContain("the CA");
         assertThat(read("ca").getNotAfter()).isAfter(read("b").getNotAfter());

@@ -35,7 +35,12 @@ class DeploymentFilesTest extends NodesTestBase {
             X509Certificate certificate =
                     (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
             for (String name : List.of(
-                    "kv-1.kv", "kv", "kv-client", "kv-client.default.svc", "kv-1.kv.default.svc.cluster.local", "localhost")) {
+                    "kv-1.kv",
+                    "kv",
+                    "kv-client",
+                    "kv-client.default.svc",
+                    "kv-1.kv.default.svc.cluster.local",
+                    "localhost")) {
                 CertificateNames.verify(certificate, name);
             }
         }

@@ -23,8 +23,8 @@ class HostNamesTest {
     void namesWithAnUnderscoreOrATrailingDotWorkAndAreVerified(@TempDir Path directory) throws Exception {
         Path hosts = Files.writeString(
                 directory.resolve("hosts"), "127.0.0.1 localhost kv_1 kv-2.test. wrong_name wrong.test.\n");
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1"));
+        List<String> command = new ArrayList<>(
+                List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1"));
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(flag -> flag.startsWith("--add-opens") || flag.startsWith("--enable-native-access"))
                 .forEach(command::add);

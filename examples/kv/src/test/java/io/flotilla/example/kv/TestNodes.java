@@ -221,10 +221,7 @@ final class TestNodes implements AutoCloseable {
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         assertThat(Cli.isCommand(List.of(arguments))).isTrue();
         int exitCode = Cli.run(
-                List.of(arguments),
-                environment,
-                new PrintStream(out, true, UTF_8),
-                new PrintStream(err, true, UTF_8));
+                List.of(arguments), environment, new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8));
         return new Output(exitCode, out.toString(UTF_8), err.toString(UTF_8));
     }
 

@@ -21,14 +21,13 @@ class TokenOptionsTest extends NodesTestBase {
 
     @Test
     void flagsOverrideVariables() throws IOException {
-        Path rules =
-                Files.writeString(directory.resolve("auth"), "admin token a " + ADMIN + "\nread token r " + READ);
+        Path rules = Files.writeString(directory.resolve("auth"), "admin token a " + ADMIN + "\nread token r " + READ);
         Path admin = Files.writeString(directory.resolve("admin"), ADMIN);
         Path read = Files.writeString(directory.resolve("read"), READ);
         nodes.start(nodes.members(1) + " --groups=1 --auth.file=" + rules, 1);
-        for (Map.Entry<String, String> variable :
-                Map.of("FLOTILLA_TOKEN_FILE", admin.toString(), "FLOTILLA_TOKEN", ADMIN)
-                        .entrySet()) {
+        for (Map.Entry<String, String> variable : Map.of(
+                        "FLOTILLA_TOKEN_FILE", admin.toString(), "FLOTILLA_TOKEN", ADMIN)
+                .entrySet()) {
             Map<String, String> environment =
                     Map.of("FLOTILLA_ENDPOINTS", nodes.http(1), variable.getKey(), variable.getValue());
             assertThat(nodes.cli(environment, "put", "a", "b").exitCode()).isZero();

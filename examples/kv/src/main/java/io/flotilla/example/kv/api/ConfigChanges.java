@@ -17,7 +17,8 @@ public final class ConfigChanges {
     private static final Gson GSON = new Gson();
 
     /** The old and the new value of a field; null where it is absent. */
-    private record Change(@Nullable JsonElement from, @Nullable JsonElement to) {}
+    private record Change(
+            @Nullable JsonElement from, @Nullable JsonElement to) {}
 
     private ConfigChanges() {}
 

@@ -31,7 +31,9 @@ public final class Json {
                 copied = i + 1;
             }
         }
-        return escaped == null ? json : escaped.append(json, copied, json.length()).toString();
+        return escaped == null
+                ? json
+                : escaped.append(json, copied, json.length()).toString();
     }
 
     /** Encodes a value for another node. */

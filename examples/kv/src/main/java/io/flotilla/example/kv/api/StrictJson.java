@@ -90,8 +90,8 @@ public final class StrictJson {
         }
         for (String name : object.keySet()) {
             if (names.length > 0 && !Arrays.asList(names).contains(name)) {
-                throw invalid(
-                        what + " has the unknown field " + Excerpts.quoted(name) + "; valid fields: " + String.join(", ", names));
+                throw invalid(what + " has the unknown field " + Excerpts.quoted(name) + "; valid fields: "
+                        + String.join(", ", names));
             }
         }
         return object;

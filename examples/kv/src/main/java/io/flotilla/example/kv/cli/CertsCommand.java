@@ -55,7 +55,8 @@ final class CertsCommand extends Action {
                 });
         names.values().stream()
                 .flatMap(List::stream)
-                .filter(host -> !host.matches("(\\*\\.)?[A-Za-z0-9_-][A-Za-z0-9._-]*|[0-9a-fA-F.]*(:[0-9a-fA-F.]*){2,7}"))
+                .filter(host ->
+                        !host.matches("(\\*\\.)?[A-Za-z0-9_-][A-Za-z0-9._-]*|[0-9a-fA-F.]*(:[0-9a-fA-F.]*){2,7}"))
                 .forEach(host -> {
                     throw new CommandFailure(
                             CommandFailure.USAGE,

@@ -101,7 +101,8 @@ final class Endpoints {
         for (int i = 0; i < addresses.size(); i++, current++) {
             String address = addresses.get(current % addresses.size());
             try {
-                HttpResponse<byte[]> response = client.send(node(address), request(address, method, target, body), HttpResponse.BodyHandlers.ofByteArray());
+                HttpResponse<byte[]> response = client.send(
+                        node(address), request(address, method, target, body), HttpResponse.BodyHandlers.ofByteArray());
                 if (response.statusCode() < 300) {
                     return response;
                 }

@@ -21,6 +21,7 @@ public record ClientSettings(
 
     @Override
     public String toString() {
-        return "ClientSettings[https=" + https + ", authFile=" + authFile + ", timeout=" + timeout + ", allowedHosts=" + allowedHosts + "]";
+        return "ClientSettings[https=" + https + ", authFile=" + authFile + ", timeout=" + timeout + ", allowedHosts="
+                + allowedHosts + "]";
     }
 }

@@ -269,7 +269,8 @@ public final class KvConfigReader {
         }
         Path authFile = file("auth.file");
 
-        return new ClientSettings(https, authFile == null ? null : authFile.toAbsolutePath(), token, timeout, allowedHosts());
+        return new ClientSettings(
+                https, authFile == null ? null : authFile.toAbsolutePath(), token, timeout, allowedHosts());
     }
 
     private List<String> allowedHosts() {

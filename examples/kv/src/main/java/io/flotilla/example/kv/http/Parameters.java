@@ -28,7 +28,8 @@ final class Parameters {
         FormReader reader = new FormReader(form);
         while (reader.next()) {
             if (values.putIfAbsent(reader.name(), reader.value()) != null) {
-                throw new BadRequestException("parameter " + Excerpts.quoted(reader.name()) + " is given more than once");
+                throw new BadRequestException(
+                        "parameter " + Excerpts.quoted(reader.name()) + " is given more than once");
             }
         }
     }
@@ -67,7 +68,8 @@ final class Parameters {
             case "true" -> true;
             case "false", "" -> false;
             default ->
-                throw new BadRequestException("parameter \"" + name + "\" must be true or false, not " + Excerpts.quoted(text));
+                throw new BadRequestException(
+                        "parameter \"" + name + "\" must be true or false, not " + Excerpts.quoted(text));
         };
     }
 

@@ -16,7 +16,14 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param auditDetails further fields of the audit line, which a handler may add from any thread
  */
 @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
-record Request(String method, String path, String query, String contentType, byte[] body, Sender sender, Map<String, Object> auditDetails) {
+record Request(
+        String method,
+        String path,
+        String query,
+        String contentType,
+        byte[] body,
+        Sender sender,
+        Map<String, Object> auditDetails) {
     private static final String FORM = "application/x-www-form-urlencoded";
     private static final String ORIGIN = "http://";
 
@@ -32,7 +39,14 @@ record Request(String method, String path, String query, String contentType, byt
         String query = question < 0 ? "" : target.substring(question + 1);
         int semicolon = contentTypeHeader.indexOf(';');
         String type = semicolon < 0 ? contentTypeHeader : contentTypeHeader.substring(0, semicolon);
-        return new Request(method, path, query, type.strip().toLowerCase(java.util.Locale.ROOT), body, sender, new ConcurrentHashMap<>());
+        return new Request(
+                method,
+                path,
+                query,
+                type.strip().toLowerCase(java.util.Locale.ROOT),
+                body,
+                sender,
+                new ConcurrentHashMap<>());
     }
 
     /** Clients that believe to speak to a proxy send the whole URL (RFC 9112 §3.2.2). */

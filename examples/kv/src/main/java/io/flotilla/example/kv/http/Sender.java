@@ -14,7 +14,11 @@ import org.jspecify.annotations.Nullable;
  * @param crossOrigin whether a browser sent the request on behalf of another site's page
  * @param host the Host header; null if there is none
  */
-record Sender(Caller caller, @Nullable SocketAddress address, boolean crossOrigin, @Nullable String host) {
+record Sender(
+        Caller caller,
+        @Nullable SocketAddress address,
+        boolean crossOrigin,
+        @Nullable String host) {
     static Sender of(HttpHeaders headers, Channel channel, AccessControl access) {
         return new Sender(
                 access.identify(headers.get(HttpHeaderNames.AUTHORIZATION), channel),

@@ -72,62 +72,72 @@ public final class KvClient implements AutoCloseable {
 
     /** Reads a key. A read that is not linearizable may be stale. */
     public CompletableFuture<Value> get(String key, boolean linearizable) {
-        return withUtf8(key, bytes -> send(
-                "get",
-                bytes,
-                bytes.length,
-                false,
-                new KeyValue.get_args().setKey(bytes).setLinearizable(linearizable),
-                KeyValue.get_result::new,
-                KeyValue.get_result::getSuccess));
+        return withUtf8(
+                key,
+                bytes -> send(
+                        "get",
+                        bytes,
+                        bytes.length,
+                        false,
+                        new KeyValue.get_args().setKey(bytes).setLinearizable(linearizable),
+                        KeyValue.get_result::new,
+                        KeyValue.get_result::getSuccess));
     }
 
     /** Stores a value, and returns its revision. Fails with the outcome {@code APPLIED} if only that number is lost. */
     public CompletableFuture<Long> put(String key, byte[] value) {
-        return withUtf8(key, bytes -> send(
-                "put",
-                bytes,
-                bytes.length + value.length,
-                true,
-                new KeyValue.put_args().setKey(bytes).setValue(value),
-                KeyValue.put_result::new,
-                KeyValue.put_result::getSuccess));
+        return withUtf8(
+                key,
+                bytes -> send(
+                        "put",
+                        bytes,
+                        bytes.length + value.length,
+                        true,
+                        new KeyValue.put_args().setKey(bytes).setValue(value),
+                        KeyValue.put_result::new,
+                        KeyValue.put_result::getSuccess));
     }
 
     /** Removes a key, whether or not it exists. */
     public CompletableFuture<@Nullable Void> remove(String key) {
-        return withUtf8(key, bytes -> send(
-                "remove",
-                bytes,
-                bytes.length,
-                true,
-                new KeyValue.remove_args().setKey(bytes),
-                KeyValue.remove_result::new,
-                result -> null));
+        return withUtf8(
+                key,
+                bytes -> send(
+                        "remove",
+                        bytes,
+                        bytes.length,
+                        true,
+                        new KeyValue.remove_args().setKey(bytes),
+                        KeyValue.remove_result::new,
+                        result -> null));
     }
 
     /** As {@link #put}, if the key has this revision; 0 means absent. Otherwise the exception has the current revision. */
     public CompletableFuture<Long> putIf(String key, byte[] value, long ifRevision) {
-        return withUtf8(key, bytes -> send(
-                "putIf",
-                bytes,
-                bytes.length + value.length,
-                true,
-                new KeyValue.putIf_args().setKey(bytes).setValue(value).setIfRevision(ifRevision),
-                KeyValue.putIf_result::new,
-                KeyValue.putIf_result::getSuccess));
+        return withUtf8(
+                key,
+                bytes -> send(
+                        "putIf",
+                        bytes,
+                        bytes.length + value.length,
+                        true,
+                        new KeyValue.putIf_args().setKey(bytes).setValue(value).setIfRevision(ifRevision),
+                        KeyValue.putIf_result::new,
+                        KeyValue.putIf_result::getSuccess));
     }
 
     /** As {@link #remove}, if the key has this revision. Otherwise the exception has the current revision. */
     public CompletableFuture<Long> removeIf(String key, long ifRevision) {
-        return withUtf8(key, bytes -> send(
-                "removeIf",
-                bytes,
-                bytes.length,
-                true,
-                new KeyValue.removeIf_args().setKey(bytes).setIfRevision(ifRevision),
-                KeyValue.removeIf_result::new,
-                KeyValue.removeIf_result::getSuccess));
+        return withUtf8(
+                key,
+                bytes -> send(
+                        "removeIf",
+                        bytes,
+                        bytes.length,
+                        true,
+                        new KeyValue.removeIf_args().setKey(bytes).setIfRevision(ifRevision),
+                        KeyValue.removeIf_result::new,
+                        KeyValue.removeIf_result::getSuccess));
     }
 
     /** Runs up to 1,000 operations, atomically within each group but not across groups. Check each reply for a failure. */
@@ -155,18 +165,20 @@ public final class KvClient implements AutoCloseable {
      * @param limit 1 to 1,000
      */
     public CompletableFuture<Page> scan(String prefix, byte[] after, int limit) {
-        return withUtf8(prefix, bytes -> send(
-                "scan",
-                null,
-                bytes.length + after.length,
-                false,
-                new KeyValue.scan_args()
-                        .setPrefix(bytes)
-                        .setAfter(after)
-                        .setLimit(limit)
-                        .setLinearizable(true),
-                KeyValue.scan_result::new,
-                KeyValue.scan_result::getSuccess));
+        return withUtf8(
+                prefix,
+                bytes -> send(
+                        "scan",
+                        null,
+                        bytes.length + after.length,
+                        false,
+                        new KeyValue.scan_args()
+                                .setPrefix(bytes)
+                                .setAfter(after)
+                                .setLimit(limit)
+                                .setLinearizable(true),
+                        KeyValue.scan_result::new,
+                        KeyValue.scan_result::getSuccess));
     }
 
     /** Refuses an unpaired surrogate, which would be encoded as a question mark and so name another key. */
