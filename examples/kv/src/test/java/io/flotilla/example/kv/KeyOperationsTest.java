@@ -64,6 +64,23 @@ class KeyOperationsTest extends NodesTestBase {
     }
 
     @Test
+    void batchOfGetsAppendsNothingToTheLog() {
+        nodes.start(nodes.members(1) + " --groups=1", 1);
+        nodes.fill(1, 2);
+        nodes.succeeds(1, "put", "big", "v".repeat(600_000));
+        long before = Long.parseLong(nodes.succeeds(1, "put", "last", "v").replaceAll("[^0-9]", ""));
+
+        assertThat(nodes.send(
+                        1, "POST", "/raft/batch", "{\"ops\":[{\"get\":\"k1\"},{\"get\":\"none\"},{\"get\":\"k0\"}]}"))
+                .matches("(?s)200 .*\"value\":\"1\".*\"revision\":0.*\"value\":\"0\".*");
+        assertThat(nodes.send(1, "POST", "/raft/batch", "{\"ops\":[{\"get\":\"big\"},{\"get\":\"big\"}]}"))
+                .startsWith("413")
+                .contains("get fewer keys");
+
+        assertThat(nodes.succeeds(1, "put", "last", "v")).isEqualTo("OK, revision " + (before + 1) + "\n");
+    }
+
+    @Test
     void batchRunsInOrderAndRefusesBadInputWithoutEffect() {
         nodes.start(nodes.members(1) + " --groups=1", 1);
         assertThat(

@@ -45,6 +45,11 @@ public final class KeyReads {
                         : (KvValue) answer);
     }
 
+    /** Reads several keys of one group linearizably. */
+    CompletableFuture<KvPage> get(long group, KvQuery.Gets gets) {
+        return read(group, gets, gets::encode, true).thenApply(page -> KvPage.decode((byte[]) page));
+    }
+
     public CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable) {
         return new MergedScan(
                         scan,
@@ -54,18 +59,22 @@ public final class KeyReads {
                 .run();
     }
 
+    /** Whether reads of the group use this node's replica. */
+    boolean isLocal(long group) {
+        return host.placement().cached() == null || host.reads().hasActiveVoter(group);
+    }
+
     private CompletableFuture<Object> read(long group, KvQuery query, Supplier<byte[]> encoded, boolean linearizable) {
         Duration timeout = config.clients().timeout();
-        if (host.placement().cached() != null && !host.reads().hasActiveVoter(group)) {
+        if (!isLocal(group)) {
             return onLeader(group, encoded.get(), timeout);
         }
         long startNs = System.nanoTime();
         // The replica may be moved away during the read.
         return local(group, query, linearizable)
-                .exceptionallyCompose(failure ->
-                        host.placement().cached() == null || host.reads().hasActiveVoter(group)
-                                ? CompletableFuture.failedFuture(failure)
-                                : onLeader(group, encoded.get(), timeout.minusNanos(System.nanoTime() - startNs)));
+                .exceptionallyCompose(failure -> isLocal(group)
+                        ? CompletableFuture.failedFuture(failure)
+                        : onLeader(group, encoded.get(), timeout.minusNanos(System.nanoTime() - startNs)));
     }
 
     private CompletableFuture<Object> local(long group, KvQuery query, boolean linearizable) {

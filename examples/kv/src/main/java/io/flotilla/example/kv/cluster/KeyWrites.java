@@ -11,6 +11,7 @@ import io.flotilla.example.kv.api.Swap;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvValue;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,10 +29,12 @@ public final class KeyWrites {
     private static final int MAX_RESULT_BYTES = 8_000_000;
 
     private final SessionWriter writer;
+    private final KeyReads reads;
     private final int groups;
 
-    public KeyWrites(SessionWriter writer, int groups) {
+    public KeyWrites(SessionWriter writer, KeyReads reads, int groups) {
         this.writer = writer;
+        this.reads = reads;
         this.groups = groups;
     }
 
@@ -59,20 +62,26 @@ public final class KeyWrites {
                                 : failure));
     }
 
-    /** Nothing is proposed before every group has a session, so a cluster that is being upgraded refuses the whole batch. */
+    /**
+     * Nothing is proposed before every group with a write has a session, so a cluster that is being upgraded refuses the
+     * whole batch. A group with only gets is read with ReadIndex.
+     */
     public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops) {
         Map<Long, List<Integer>> positions = new HashMap<>();
         Set<Long> reading = new HashSet<>();
+        Set<Long> writing = new HashSet<>();
         for (int i = 0; i < ops.size(); i++) {
             long group = KeyGroups.groupOf(ops.get(i).key(), groups);
             positions.computeIfAbsent(group, id -> new ArrayList<>()).add(i);
             if (ops.get(i).kind() == KvBatch.Kind.GET) {
                 reading.add(group);
+            } else {
+                writing.add(group);
             }
         }
         int share = Math.min(Limits.MAX_PAYLOAD_BYTES, MAX_RESULT_BYTES / Math.max(1, reading.size()));
         OpResult[] results = new OpResult[ops.size()];
-        return NodeCalls.all(positions.keySet().stream().map(writer::session).toList())
+        return NodeCalls.all(writing.stream().map(writer::session).toList())
                 .thenCompose(all -> NodeCalls.all(positions.entrySet().stream()
                         .map(part -> run(
                                         part.getKey(),
@@ -92,33 +101,68 @@ public final class KeyWrites {
     }
 
     private CompletableFuture<List<OpResult>> run(long group, KvBatch batch) {
-        return writer.proposeBatch(group, batch)
-                .thenApply(result -> {
-                    if (result.value() == KvBatch.RESULT_TOO_LARGE) {
-                        throw new FlotillaException.PayloadTooBig("the values read from group " + group + " exceed "
-                                + batch.maxResultBytes() + " bytes; get fewer keys at a time");
-                    }
-                    byte[] data = result.data();
-                    Iterator<KvPage.Item> found = (data == null
-                                    ? List.<KvPage.Item>of()
-                                    : KvPage.decode(data).items())
-                            .iterator();
-                    OpResult written = new OpResult(new KvValue(null, result.index()), null);
-                    List<OpResult> results = new ArrayList<>();
-                    batch.ops()
-                            .forEach(op -> results.add(
-                                    op.kind() == KvBatch.Kind.GET
-                                            ? new OpResult(found.next().value(), null)
-                                            : written));
-                    return results;
-                })
-                .exceptionally(thrown -> batch.ops().stream()
-                        .map(op -> failed(
-                                op.kind() == KvBatch.Kind.GET ? Failure.ofRead(thrown) : Failure.ofWrite(thrown)))
-                        .toList());
+        boolean onlyReads = batch.ops().stream().allMatch(KeyWrites::isGet);
+        return (onlyReads ? read(group, batch) : propose(group, batch))
+                .exceptionally(thrown -> failed(group, batch, thrown));
     }
 
-    private static OpResult failed(Failure failure) {
-        return new OpResult(KvValue.ABSENT, failure.outcome() == Outcome.APPLIED ? null : failure);
+    private CompletableFuture<List<OpResult>> read(long group, KvBatch batch) {
+        List<byte[]> keys = batch.ops().stream().map(KvBatch.Op::key).toList();
+        return reads.get(group, new KvQuery.Gets(keys, batch.maxResultBytes()))
+                .thenApply(page -> {
+                    if (page.more()) {
+                        throw tooLarge(group, batch);
+                    }
+                    return results(batch, page.items(), 0);
+                })
+                // A leader of an earlier release does not know the query, and serves the gets through its log.
+                .exceptionallyCompose(thrown ->
+                        Failure.unwrap(thrown) instanceof FlotillaException.LookupFailed && !reads.isLocal(group)
+                                ? propose(group, batch)
+                                : CompletableFuture.failedFuture(thrown));
+    }
+
+    private CompletableFuture<List<OpResult>> propose(long group, KvBatch batch) {
+        return writer.proposeBatch(group, batch).thenApply(result -> {
+            if (result.value() == KvBatch.RESULT_TOO_LARGE) {
+                throw tooLarge(group, batch);
+            }
+            byte[] data = result.data();
+            return results(batch, data == null ? List.of() : KvPage.decode(data).items(), result.index());
+        });
+    }
+
+    private static List<OpResult> results(KvBatch batch, List<KvPage.Item> items, long revision) {
+        Iterator<KvPage.Item> found = items.iterator();
+        OpResult written = new OpResult(new KvValue(null, revision), null);
+        List<OpResult> results = new ArrayList<>();
+        batch.ops()
+                .forEach(op -> results.add(isGet(op) ? new OpResult(found.next().value(), null) : written));
+        return results;
+    }
+
+    private static FlotillaException tooLarge(long group, KvBatch batch) {
+        return new FlotillaException.PayloadTooBig("the values read from group " + group + " exceed "
+                + batch.maxResultBytes() + " bytes; get fewer keys at a time");
+    }
+
+    /** The results of a group's operations after a failure. Only its result tells whether a group has refused a batch with gets. */
+    static List<OpResult> failed(long group, KvBatch batch, Throwable thrown) {
+        Throwable cause = Failure.unwrap(thrown);
+        if (cause instanceof FlotillaException.ResultUnavailable
+                && batch.ops().stream().anyMatch(KeyWrites::isGet)) {
+            cause = new FlotillaException.Unavailable(
+                    Outcome.UNKNOWN,
+                    "group " + group + " has applied or refused the batch, but its result is lost; read the keys",
+                    cause);
+        }
+        Failure write = Failure.ofWrite(cause);
+        OpResult ofWrite = new OpResult(KvValue.ABSENT, write.outcome() == Outcome.APPLIED ? null : write);
+        OpResult ofGet = new OpResult(KvValue.ABSENT, new Failure(write.cause(), Outcome.NOT_APPLIED, write.message()));
+        return batch.ops().stream().map(op -> isGet(op) ? ofGet : ofWrite).toList();
+    }
+
+    private static boolean isGet(KvBatch.Op op) {
+        return op.kind() == KvBatch.Kind.GET;
     }
 }

@@ -73,7 +73,7 @@ public final class NodeParts implements AutoCloseable {
         cluster = new ClusterConfig(config, host, members, writer, adminPool);
         placed = new PlacedMembers(host, cluster, book, adminPool);
         reads = new KeyReads(config, host, store::lookupMayBlock, readers);
-        writes = new KeyWrites(writer, config.groups());
+        writes = new KeyWrites(writer, reads, config.groups());
         backups = new BackupViews(host, config.hostId(), readers);
         admin = new ClusterAdmin(config, host, cluster, backups, metrics, adminPool);
         replicas = new GroupReplicas(config, host, store);

@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.store;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /** What a {@link KvStateMachine} can be asked. */
@@ -42,14 +43,44 @@ public sealed interface KvQuery {
         }
     }
 
+    /**
+     * Several keys, read from one state; answered by an encoded {@link KvPage} with one item per key. If the items
+     * exceed the limit, the page is empty and has {@code more} set.
+     *
+     * @param maxResultBytes the limit on the encoded items
+     */
+    record Gets(List<byte[]> keys, int maxResultBytes) implements KvQuery {
+        /** As a query for any node. A node of an earlier release fails the lookup. */
+        public byte[] encode() {
+            int length = 1
+                    + Integer.BYTES
+                    + keys.stream()
+                            .mapToInt(key -> Character.BYTES + key.length)
+                            .sum();
+            ByteBuffer out = ByteBuffer.allocate(length).put((byte) 'M').putInt(maxResultBytes);
+            keys.forEach(key -> out.putChar((char) key.length).put(key));
+            return out.array();
+        }
+
+        private static Gets decode(ByteBuffer in) {
+            int maxResultBytes = in.getInt();
+            List<byte[]> keys = new ArrayList<>();
+            while (in.hasRemaining()) {
+                keys.add(KvPage.take(in, in.getChar()));
+            }
+            return new Gets(keys, maxResultBytes);
+        }
+    }
+
     /** The group's present state; answered by a {@link KvView} that the caller must close. */
     record Freeze() implements KvQuery {}
 
-    /** Reads an encoded {@link Get} or {@link Scan}, and throws an unchecked exception for anything else. */
+    /** Reads an encoded {@link Get}, {@link Gets} or {@link Scan}, and throws an unchecked exception for anything else. */
     static KvQuery decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         return switch (in.get()) {
             case 'G' -> new Get(KvPage.take(in, in.remaining()));
+            case 'M' -> Gets.decode(in);
             case 'S' ->
                 new Scan(
                         KvPage.take(in, in.getChar()),

@@ -7,6 +7,7 @@ import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,12 +83,31 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
         if (known instanceof KvQuery.Get get) {
             return store.get(groupId, get.key());
         }
+        if (known instanceof KvQuery.Gets gets) {
+            return read(gets).encode();
+        }
         if (known instanceof KvQuery.Scan scan) {
             synchronized (updating) {
                 return store.scan(groupId, scan).encode();
             }
         }
         return known instanceof KvQuery.Freeze ? freeze() : store.appliedIndex(groupId);
+    }
+
+    private KvPage read(KvQuery.Gets gets) throws KvStoreException {
+        List<KvPage.Item> found = new ArrayList<>();
+        long bytes = 0;
+        synchronized (updating) {
+            for (byte[] key : gets.keys()) {
+                KvPage.Item item = new KvPage.Item(new byte[0], store.get(groupId, key));
+                bytes += item.bytes();
+                if (bytes > gets.maxResultBytes()) {
+                    return new KvPage(List.of(), true);
+                }
+                found.add(item);
+            }
+        }
+        return new KvPage(found, false);
     }
 
     private KvView freeze() throws KvStoreException {
