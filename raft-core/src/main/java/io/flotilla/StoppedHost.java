@@ -379,6 +379,20 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
+     * As {@link #verify(long)}, and checks that the log continues the state of an on-disk state machine.
+     *
+     * @param appliedIndex the index that the state machine's {@code open} would return; 0 if it has no data
+     * @throws FlotillaException.BadDirectory if something is damaged or missing, or the replica could not start with that state
+     */
+    public void verify(long groupId, long appliedIndex) {
+        verify(groupId);
+        String mismatch = storedLog(groupId).mismatch(appliedIndex);
+        if (mismatch != null) {
+            throw new FlotillaException.BadDirectory("group " + groupId + ": " + mismatch, null);
+        }
+    }
+
+    /**
      * Drops the log entries and the snapshot that an on-disk state machine no longer needs. A member that lacks those
      * entries will be sent a snapshot. Does nothing while the replica has a snapshot to install.
      *

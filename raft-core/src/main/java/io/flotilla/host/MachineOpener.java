@@ -79,7 +79,7 @@ public final class MachineOpener {
     }
 
     /** A machine on disk knows its last command; behind that of a snapshot that it has taken over come entries that are none. */
-    private static long appliedIndex(long opened, @Nullable SnapshotRecord snapshot) {
+    static long appliedIndex(long opened, @Nullable SnapshotRecord snapshot) {
         return snapshot != null && opened >= snapshot.commandIndex() ? Math.max(opened, snapshot.index()) : opened;
     }
 
@@ -157,23 +157,24 @@ public final class MachineOpener {
      * @throws FlotillaException.Unavailable saying what does not fit; the machine is closed
      */
     static void requireFit(ReplicaKey key, ReplicaMachine machine, @Nullable TermRuns log) {
+        String mismatch = mismatch(machine.appliedIndex(), log);
+        if (mismatch != null) {
+            throw refused(key, machine, key + " " + mismatch);
+        }
+    }
+
+    /** Returns why the log cannot be replayed from {@code appliedIndex}; null if it can. */
+    static @Nullable String mismatch(long appliedIndex, @Nullable TermRuns log) {
         long lastIndex = log == null ? 0 : log.lastIndex();
-        if (machine.appliedIndex() > lastIndex) {
-            throw refused(
-                    key,
-                    machine,
-                    key + " state machine has applied index " + machine.appliedIndex() + ", but its log ends at "
-                            + lastIndex
-                            + ": log entries are missing, or the state machine's data belongs to another replica");
+        if (appliedIndex > lastIndex) {
+            return "state machine has applied index " + appliedIndex + ", but its log ends at " + lastIndex
+                    + ": log entries are missing, or the state machine's data belongs to another replica";
         }
-        if (log != null && machine.appliedIndex() < log.firstIndex() - 1) {
-            throw refused(
-                    key,
-                    machine,
-                    key + " state machine has applied index " + machine.appliedIndex()
-                            + ", but its log begins at " + log.firstIndex()
-                            + ": synced state machine data is missing; restore it from a backup");
+        if (log != null && appliedIndex < log.firstIndex() - 1) {
+            return "state machine has applied index " + appliedIndex + ", but its log begins at " + log.firstIndex()
+                    + ": synced state machine data is missing; restore it from a backup";
         }
+        return null;
     }
 
     /** Closes a machine that a replica cannot go on with, and says why. */

@@ -42,6 +42,26 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
         }
     }
 
+    /** Returns why the replica could not start with an on-disk state machine that opens at this index; null if it could. */
+    public @Nullable String mismatch(long openedIndex) {
+        StoredRecord.SnapshotRecord snapshot = snapshot();
+        if (snapshot != null && snapshot.installing()) {
+            return null;
+        }
+        long applied = MachineOpener.appliedIndex(openedIndex, snapshot);
+        if (snapshot != null && snapshot.index() >= log.terms().firstIndex() - 1) {
+            // The next start restores a state machine that is behind from this snapshot.
+            return MachineOpener.mismatch(Math.max(applied, snapshot.index()), log.terms());
+        }
+        StoredRecord.SessionsRecord sessions =
+                read(RecordKeys.sessionsKey(log.key().groupId()), StoredRecord.SessionsRecord.class);
+        if (sessions != null && openedIndex < sessions.commandIndex()) {
+            return "state machine has applied index " + openedIndex + ", but had synced index "
+                    + sessions.commandIndex() + ": state machine data is missing; restore it from a backup";
+        }
+        return MachineOpener.mismatch(applied, log.terms());
+    }
+
     public StoredRecord.@Nullable SnapshotRecord snapshot() {
         return read(RecordKeys.snapshotKey(log.key().groupId()), StoredRecord.SnapshotRecord.class);
     }

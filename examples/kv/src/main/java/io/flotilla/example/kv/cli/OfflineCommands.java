@@ -38,8 +38,8 @@ final class OfflineCommands {
 
         final int open(Path dataDir) throws Exception {
             KvConfig config = KvConfigReader.stopped(dataDir);
-            try (StoppedHost host = StoppedHost.open(HostWiring.host(config));
-                    KvStore store = KvStore.open(config.stateDir(), config.identity())) {
+            try (StoppedHost host = openHost(config);
+                    KvStore store = openStore(config, host)) {
                 return run(config, host, store, host.plans());
             }
         }
@@ -131,7 +131,11 @@ final class OfflineCommands {
             try (ProgressBar bar = progress("verify", groups.size())) {
                 for (RepairPlan plan : groups) {
                     try (KvView view = store.freeze(plan.groupId())) {
-                        host.verify(plan.groupId());
+                        if (plan.groupId() == Placement.METADATA_GROUP) {
+                            host.verify(plan.groupId());
+                        } else {
+                            host.verify(plan.groupId(), view.appliedIndex());
+                        }
                         view.hash(() -> false);
                     } catch (KvStoreException | FlotillaException e) {
                         damaged.put(name(plan), String.valueOf(e.getMessage()));
@@ -165,9 +169,9 @@ final class OfflineCommands {
             KvConfig config = KvConfigReader.stopped(dataDir);
             long before;
             try (ProgressBar bar = progress("compact", 3)) {
-                try (StoppedHost host = StoppedHost.open(HostWiring.host(config))) {
+                try (StoppedHost host = openHost(config)) {
                     before = bytes();
-                    try (KvStore store = KvStore.open(config.stateDir(), config.identity())) {
+                    try (KvStore store = openStore(config, host)) {
                         host.plans().stream()
                                 .map(RepairPlan::groupId)
                                 .filter(group -> group < config.groups())
@@ -192,6 +196,30 @@ final class OfflineCommands {
                         .mapToLong(path -> path.toFile().length())
                         .sum();
             }
+        }
+    }
+
+    /** Opening creates a missing store, which would hide the loss from this command and from later ones. */
+    private static StoppedHost openHost(KvConfig config) {
+        requireFile("log store", config.dataDir().resolve("raft").resolve("log"));
+        return StoppedHost.open(HostWiring.host(config));
+    }
+
+    /** A restored node has no state file before its first start. Its logs are then still in term 1. */
+    private static KvStore openStore(KvConfig config, StoppedHost host) throws KvStoreException {
+        if (host.plans().stream().anyMatch(plan -> plan.lastTerm() > 1)) {
+            requireFile("state", config.stateDir());
+        }
+        return KvStore.open(config.stateDir(), config.identity());
+    }
+
+    private static void requireFile(String store, Path directory) {
+        Path file = directory.resolve("data.mdb");
+        if (file.toFile().length() == 0) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    "the " + store + " file " + file + " is missing or empty; empty the data directory and start"
+                            + " the node with --join, or restore a backup if no other node has the data");
         }
     }
 
