@@ -1,5 +1,7 @@
 package io.flotilla.example.kv.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.flotilla.InitialData;
 import io.flotilla.StoppedHost;
 import io.flotilla.example.kv.config.KvConfig;
@@ -19,6 +21,7 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
 import picocli.CommandLine;
@@ -41,6 +44,9 @@ final class RestoreCommand extends Action {
     /** More writes than the old cluster can have taken after the backup, so no revision is used twice. */
     private static final long REVISION_GAP = 1L << 40;
 
+    /** The size of the offset that a cluster's name adds. Revisions stay exact in JSON for 31 restores in a chain. */
+    private static final int OFFSET_BITS = 48;
+
     @Parameters(paramLabel = "FILE")
     Path file = Path.of("");
 
@@ -61,7 +67,7 @@ final class RestoreCommand extends Action {
             names = "--deployment",
             required = true,
             paramLabel = "NAME",
-            description = "A new cluster name, so that old and new nodes refuse each other.")
+            description = "A cluster name that was never used. It keeps old nodes out and selects the new revisions.")
     String deployment = "";
 
     @CommandLine.Unmatched
@@ -110,8 +116,11 @@ final class RestoreCommand extends Action {
     }
 
     private void importGroups(KvConfig config, BackupFile.Summary summary) throws IOException {
-        long index = summary.highestIndex() + REVISION_GAP;
-        long fingerprint = (summary.keys() << Integer.SIZE) | HexFormat.fromHexDigitsToLong(summary.checksum());
+        long offset = revisionOffset();
+        long index = summary.highestIndex() + REVISION_GAP + offset;
+        // With the offset in it, nodes that were restored to different indexes refuse each other.
+        long fingerprint =
+                ((summary.keys() << Integer.SIZE) | HexFormat.fromHexDigitsToLong(summary.checksum())) ^ offset;
         try (StoppedHost host = StoppedHost.open(HostWiring.host(config));
                 InputStream in = Files.newInputStream(file);
                 BackupFile backup = new BackupFile(in);
@@ -133,6 +142,12 @@ final class RestoreCommand extends Action {
         } catch (KvStoreException e) {
             throw new IOException(file + " cannot be restored: " + e.getMessage(), e);
         }
+    }
+
+    /** A hash of the cluster's name: all its nodes compute the same offset, and another restore of the backup does not. */
+    private long revisionOffset() {
+        UUID hash = UUID.nameUUIDFromBytes(deployment.getBytes(UTF_8));
+        return hash.getMostSignificantBits() >>> (Long.SIZE - OFFSET_BITS);
     }
 
     /** A mount point has lost+found, and still counts as empty. */
