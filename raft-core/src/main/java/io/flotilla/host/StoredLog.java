@@ -55,9 +55,9 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
         }
         StoredRecord.SessionsRecord sessions =
                 read(RecordKeys.sessionsKey(log.key().groupId()), StoredRecord.SessionsRecord.class);
-        if (sessions != null && openedIndex < sessions.commandIndex()) {
-            return "state machine has applied index " + openedIndex + ", but had synced index "
-                    + sessions.commandIndex() + ": state machine data is missing; restore it from a backup";
+        if (sessions != null && applied < sessions.commandIndex() && log.terms().firstIndex() > 1) {
+            return "state machine has applied index " + applied + ", but had synced index " + sessions.commandIndex()
+                    + ": state machine data is missing; restore it from a backup";
         }
         return MachineOpener.mismatch(applied, log.terms());
     }
