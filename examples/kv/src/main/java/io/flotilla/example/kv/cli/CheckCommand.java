@@ -19,6 +19,8 @@ import picocli.CommandLine.Option;
         footerHeading = "%nExample:%n",
         footer = "  flotilla-kv check")
 final class CheckCommand extends ClusterAction {
+    private static final String NOT_CHECKED = "not checked: ";
+
     @Option(names = "--group", paramLabel = "N", description = "Only this group.")
     @Nullable
     Long only;
@@ -46,8 +48,8 @@ final class CheckCommand extends ClusterAction {
                                 new Finding(group, node.getAsString(), "differs at index " + report.get("index"))));
                 report.getAsJsonObject("failures")
                         .asMap()
-                        .forEach((node, why) ->
-                                findings.add(new Finding(group, node, "not checked: " + why.getAsString())));
+                        .forEach(
+                                (node, why) -> findings.add(new Finding(group, node, NOT_CHECKED + why.getAsString())));
                 bar.step();
             }
         }
@@ -55,10 +57,19 @@ final class CheckCommand extends ClusterAction {
         findings.forEach(finding -> table.row(finding.group, finding.node, finding.problem));
         print(
                 Map.of("groups", groups.length, "consistent", findings.isEmpty(), "findings", findings),
-                findings.isEmpty()
-                        ? "All replicas of " + groups.length + " groups agree."
-                        : table
-                                + "\nTo rebuild a node that differs from the majority, stop it, empty its data directory and start it with --join.");
+                findings.isEmpty() ? "All replicas of " + groups.length + " groups agree." : table + advice(findings));
         return findings.isEmpty() ? 0 : CommandFailure.FAILED;
+    }
+
+    private static String advice(List<Finding> findings) {
+        long unchecked = findings.stream()
+                .filter(finding -> finding.problem.startsWith(NOT_CHECKED))
+                .count();
+        return (unchecked == 0
+                        ? ""
+                        : "\n" + unchecked + " replicas were not checked; bring back their nodes and run check again.")
+                + (unchecked == findings.size()
+                        ? "\nNo difference was found among the others."
+                        : "\nTo rebuild a node that differs from the majority, stop it, empty its data directory and start it with --join.");
     }
 }

@@ -113,6 +113,23 @@ record ClusterState(
             groupProblems(groups, problems);
         }
         nodes.forEach(node -> nodeProblems(node, problems));
+        String obstacle = MoveProgress.obstacle(view.groups().stream()
+                .filter(group -> group.isMoving() && !group.leader().isEmpty())
+                .toList());
+        if (!obstacle.isEmpty()) {
+            problems.add(new ClusterStatus.Problem(
+                    "warning", "a move is waiting: " + obstacle, "flotilla-kv status --groups lists the moves"));
+        }
+        if (nodes.size() > 2
+                && nodes.stream().filter(node -> node.state().equals("down")).count() == nodes.size() - 1) {
+            problems.add(
+                    0,
+                    new ClusterStatus.Problem(
+                            "error",
+                            settings.hostId()
+                                    + " reaches no other node, so this status may show only its own isolation",
+                            "ask another node before you act on it"));
+        }
         problems.sort(Comparator.comparing(ClusterStatus.Problem::severity));
         return new ClusterStatus(
                 settings.deployment(),
@@ -170,7 +187,8 @@ record ClusterState(
         if (report.draining()) {
             problems.add(new ClusterStatus.Problem(
                     "warning",
-                    "node " + id + " is drained and leads no group",
+                    "node " + id + " is drained and "
+                            + (node.leaders() == 0 ? "leads no group" : "still leads " + node.leaders() + " groups"),
                     "restart it, or run: flotilla-kv drain --undo " + id));
         }
     }
@@ -186,6 +204,13 @@ record ClusterState(
         describe(groups, any(replica -> replica.state().equals("quarantined")), "have a quarantined replica")
                 .ifPresent(text -> problems.add(new ClusterStatus.Problem(
                         "error", text, "fix the cause in that node's log, then send it POST /raft/resume?group=N")));
+        describe(
+                        groups,
+                        any(replica -> replica.state().equals("missing")
+                                && replica.move().isEmpty()),
+                        "have a replica that its node does not run")
+                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
+                        "warning", text, "flotilla-kv status --groups names the node; if this lasts, read its log")));
         describe(groups, any(replica -> replica.state().equals("lost")), "have lost a replica with its disk")
                 .ifPresent(text -> problems.add(new ClusterStatus.Problem(
                         "warning", text, "wait while it is rebuilt; the node must run with --join")));

@@ -9,9 +9,7 @@ import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.example.kv.members.AddressBook;
 import io.flotilla.placement.ClusterView;
-import io.flotilla.placement.Move;
 import io.flotilla.placement.PlacementConfig;
-import io.flotilla.placement.Planner;
 import io.flotilla.spi.Transport;
 import java.time.Duration;
 import java.util.Map;
@@ -92,13 +90,8 @@ public final class PlacedMembers {
         if (!view.hosts().getOrDefault(id, ClusterView.Host.UP).acceptsReplicas()) {
             return MemberChange.underWay("waits for " + id, "its disk is full or stalled");
         }
-        boolean moving = view.groups().stream()
-                        .flatMap(group -> group.replicas().stream())
-                        .anyMatch(replica -> replica.hostId().equals(id) && (replica.isMoving() || replica.lost()))
-                || Planner.plan(config, view).stream()
-                        .anyMatch(move -> move.reason() != Move.Reason.LEADER
-                                && move.changedHosts().contains(id));
-        return moving ? MemberChange.underWay("waits for " + id, "replicas are moving to it") : MemberChange.done();
+        String progress = MoveProgress.ofJoining(config, view, id);
+        return progress.isEmpty() ? MemberChange.done() : MemberChange.underWay("waits for " + id, progress);
     }
 
     /** Removes a node. It is done when the node has no replica left. */
@@ -122,8 +115,13 @@ public final class PlacedMembers {
             }
             book.remember(id);
             return storeIfChanged(current, next)
-                    .thenApply(stored ->
-                            MemberChange.underWay(id + " is leaving", "its replicas are moving to other nodes"));
+                    .thenCompose(stored -> host.placement()
+                            .observe(NodeCalls.POLL_TIMEOUT)
+                            .thenApplyAsync(view -> MoveProgress.ofLeaving(stored, view, id), executor)
+                            // The removal is stored, so a failed poll must not report it as not applied.
+                            .exceptionally(failure -> "its progress is unknown: "
+                                    + Failure.unwrap(failure).getMessage()))
+                    .thenApply(progress -> MemberChange.underWay(id + " is leaving", progress));
         });
     }
 

@@ -1,0 +1,91 @@
+package io.flotilla.example.kv.cluster;
+
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.Move;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.placement.Planner;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Describes replica moves from what the nodes have reported: whether they are in progress, and what blocks them. */
+public final class MoveProgress {
+    private MoveProgress() {}
+
+    /** Returns why the first blocked one of these groups cannot change its members, and what to do; empty if none is blocked. */
+    public static String obstacle(List<ClusterView.Group> groups) {
+        return groups.stream()
+                .map(MoveProgress::obstacle)
+                .filter(text -> !text.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    private static String obstacle(ClusterView.Group group) {
+        String name = group.groupId() == Placement.METADATA_GROUP ? "the metadata group" : "group " + group.groupId();
+        if (group.leader().isEmpty()) {
+            return name + " has no leader; bring back a majority of its nodes";
+        }
+        if (!group.leaderProblem().isEmpty()) {
+            return name + " waits for its leader " + group.leader() + ": " + group.leaderProblem() + "; fix that node";
+        }
+        for (ClusterView.Replica replica : group.replicas()) {
+            if (replica.isJoining() && !replica.problem().isEmpty()) {
+                return name + " waits for " + replica.hostId() + ": " + replica.problem()
+                        + "; if this lasts, fix or remove that node";
+            }
+            if (replica.isJoining() && replica.state() == null) {
+                return name + " waits for " + replica.hostId()
+                        + ", which reports no replica of it; check that the node is up";
+            }
+        }
+        return "";
+    }
+
+    /** Describes the moves away from a node that is leaving. */
+    static String ofLeaving(PlacementConfig config, ClusterView view, String node) {
+        List<ClusterView.Group> held =
+                groupsWith(view, replica -> replica.hostId().equals(node));
+        if (held.isEmpty()) {
+            return "no group reports a replica on it; waiting for the metadata group to remove it from the configuration";
+        }
+        String left = "it is still a member of " + held.size() + " groups; ";
+        String obstacle = obstacle(held);
+        long moving = held.stream().filter(ClusterView.Group::isMoving).count();
+        if (moving == 0
+                && obstacle.isEmpty()
+                && !isPlanned(config, view, node)
+                && view.groups().stream().noneMatch(ClusterView.Group::isMoving)) {
+            return left
+                    + "no other node can take its replicas; bring back the nodes that are down, free disk space or add a node";
+        }
+        return left + progress(moving, obstacle);
+    }
+
+    /** Describes the moves to a node that is joining; empty if none is in progress or planned. */
+    static String ofJoining(PlacementConfig config, ClusterView view, String node) {
+        List<ClusterView.Group> changing =
+                groupsWith(view, replica -> replica.hostId().equals(node) && (replica.isMoving() || replica.lost()));
+        if (changing.isEmpty() && !isPlanned(config, view, node)) {
+            return "";
+        }
+        return progress(changing.stream().filter(ClusterView.Group::isMoving).count(), obstacle(changing));
+    }
+
+    private static String progress(long moving, String obstacle) {
+        String state = moving == 0 ? "no move has started yet" : moving + " moves have started";
+        return obstacle.isEmpty() ? state : state + "; " + obstacle;
+    }
+
+    private static boolean isPlanned(PlacementConfig config, ClusterView view, String node) {
+        return Planner.plan(config, view).stream()
+                .anyMatch(move -> move.reason() != Move.Reason.LEADER
+                        && move.changedHosts().contains(node));
+    }
+
+    private static List<ClusterView.Group> groupsWith(ClusterView view, Predicate<ClusterView.Replica> condition) {
+        return view.groups().stream()
+                .filter(group -> group.replicas().stream().anyMatch(condition))
+                .toList();
+    }
+}

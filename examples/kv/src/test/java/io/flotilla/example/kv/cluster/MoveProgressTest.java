@@ -1,0 +1,43 @@
+package io.flotilla.example.kv.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.ReplicaRole;
+import io.flotilla.example.kv.Views;
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.PlacementConfig;
+import java.time.Duration;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** What a removal or a join reports. */
+class MoveProgressTest {
+    private static final PlacementConfig LEAVING = Views.CONFIG.withHost("n3", new PlacementConfig.Host("", "", true));
+    private static final ClusterView SETTLED = Views.with(Views.voter("n3", ReplicaRole.FOLLOWER));
+
+    @Test
+    void removalReportsOnlyMovesThatHaveStarted() {
+        assertThat(MoveProgress.ofLeaving(LEAVING, SETTLED, "n3")).endsWith("1 groups; no move has started yet");
+        assertThat(MoveProgress.ofLeaving(LEAVING, Views.with(Views.leaving("n3"), Views.joining("n4", "")), "n3"))
+                .endsWith("1 moves have started");
+    }
+
+    @Test
+    void removalWithoutATargetSaysWhatToDo() {
+        SortedMap<String, ClusterView.Host> hosts = new TreeMap<>(SETTLED.hosts());
+        hosts.put("n4", ClusterView.Host.down(Duration.ZERO));
+
+        assertThat(MoveProgress.ofLeaving(LEAVING, new ClusterView(hosts, SETTLED.groups()), "n3"))
+                .contains("no other node can take its replicas", "add a node");
+    }
+
+    @Test
+    void blockedMoveNamesTheNodeAndTheCause() {
+        ClusterView blocked = Views.with(Views.leaving("n3"), Views.joining("n4", "the disk is full"));
+
+        assertThat(MoveProgress.ofLeaving(LEAVING, blocked, "n3")).contains("group 0 waits for n4: the disk is full");
+        assertThat(MoveProgress.ofJoining(LEAVING, blocked, "n4")).contains("group 0 waits for n4: the disk is full");
+        assertThat(MoveProgress.ofJoining(Views.CONFIG, SETTLED, "n3")).isEmpty();
+    }
+}
