@@ -72,6 +72,19 @@ class ScaleOutTest extends NodesTestBase {
     }
 
     @Test
+    void wipedNodeIsReadyOnlyOnceItVotesAgain() {
+        String flags = nodes.seeds(1, 2, 3) + " --groups=8 --replicas=3";
+        nodes.start(flags, 1, 2, 3);
+        nodes.fill(1, 50);
+        nodes.wipe(2);
+
+        nodes.start(flags, 2);
+        nodes.stop(3);
+
+        TestNodes.await(() -> nodes.fill(1, 60));
+    }
+
+    @Test
     void wipedSeedsWaitForTheSeedThatKeepsItsData() {
         String flags = nodes.seeds(1, 2, 3);
         nodes.start(flags + " --groups=2", 1, 2, 3);

@@ -9,9 +9,11 @@ import io.flotilla.example.kv.cluster.KeyReads;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -22,13 +24,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the node is ready. Each group must have served one linearizable read through this node, and each
- * local voter must know a leader. Without placement, this node must be a voter of every group.
+ * local voter must know a leader that answers this node. Without placement, this node must be a voter of every group;
+ * with it, the replicas that it has lost must be rebuilt.
  */
 public final class Readiness implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);
     private static final byte[] PROBE_KEY = {0};
     private static final long ROUND_MS = 50;
     private static final long ADVICE_MS = 1_000;
+    private static final long POLL_MS = 500;
+    private static final String NETWORK_ADVICE = "; check the network in both directions";
 
     /** In the words with which other hosts refuse one that comes with a new store and does not join. */
     private static final String LOST_STORE = "wiped or replaced";
@@ -45,6 +50,8 @@ public final class Readiness implements AutoCloseable {
     private final boolean awaitsConfig;
 
     private final GroupReplicas replicas;
+    private final Rebuild rebuild;
+    private final Reachability peers;
     /** Null for a host that nobody has to let in. */
     private final @Nullable Joining joining;
 
@@ -65,6 +72,11 @@ public final class Readiness implements AutoCloseable {
                 && host.groups().recorded().isEmpty();
         this.replicas = replicas;
         this.joining = joining;
+        this.rebuild = new Rebuild(host, config.hostId());
+        this.peers = new Reachability(
+                node -> host.calls().call(node, Reachability.PING, new byte[0], Reachability.PING_TIMEOUT),
+                System::nanoTime);
+        host.calls().register(Reachability.PING, request -> CompletableFuture.completedFuture(new byte[0]));
         for (long group = 0; group < groups; group++) {
             waiting.add(group);
         }
@@ -79,6 +91,35 @@ public final class Readiness implements AutoCloseable {
     public void start() {
         rounds.execute(this::round);
         var unused = rounds.scheduleWithFixedDelay(this::logAdvice, 0, ADVICE_MS, TimeUnit.MILLISECONDS);
+        var unusedPolls = rounds.scheduleWithFixedDelay(this::poll, 0, POLL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void poll() {
+        try {
+            PlacementConfig placement = host.placement().cached();
+            peers.poll(neededPeers(placement));
+            if (placement != null) {
+                rebuild.poll(placement);
+            } else if (!rebuild.reason().isEmpty()) {
+                var unused = reason(); // ends the check once this node is a voter of every group
+            }
+        } catch (RuntimeException e) { // would cancel all later polls
+            LOG.debug("will retry: {}", e.toString());
+        }
+    }
+
+    /** The other nodes that may have to answer a request to this one. */
+    private Set<String> neededPeers(@Nullable PlacementConfig placement) {
+        Set<String> nodes = new HashSet<>();
+        if (placement != null) {
+            nodes.addAll(placement.hosts().keySet());
+        } else {
+            host.info().groups().stream()
+                    .filter(group -> group.leader().isKnown())
+                    .forEach(group -> nodes.add(group.leader().hostId()));
+        }
+        nodes.remove(config.hostId());
+        return nodes;
     }
 
     /** Why the node cannot serve now, in words; empty when it can. Any thread; does not block. */
@@ -115,7 +156,19 @@ public final class Readiness implements AutoCloseable {
         if (local.isEmpty() && info.connections().values().stream().noneMatch(connection -> connection.connected())) {
             return "this host has no replica and is not connected to any other";
         }
-        return localReason(local, placement != null, health);
+        String reason = localReason(local, placement != null, health);
+        if (!reason.isEmpty()) {
+            return reason;
+        }
+        if (placement == null) {
+            rebuild.skip();
+            return "";
+        }
+        Set<String> others = neededPeers(placement);
+        if (local.size() < groups && !others.isEmpty() && others.stream().allMatch(peers::isUnreachable)) {
+            return "no other node answers this node" + NETWORK_ADVICE;
+        }
+        return rebuild.reason();
     }
 
     private String localReason(List<GroupInfo> local, boolean placed, HostHealth health) {
@@ -123,6 +176,10 @@ public final class Readiness implements AutoCloseable {
             boolean votes = group.membership().voters().containsKey(group.replicaId());
             if ((votes || !placed) && !group.leader().isKnown()) {
                 return "group " + group.groupId() + " has no known leader. " + host.status();
+            }
+            if (group.leader().isKnown() && peers.isUnreachable(group.leader().hostId())) {
+                return group.leader().hostId() + ", the leader of group " + group.groupId()
+                        + ", does not answer this node" + NETWORK_ADVICE;
             }
             if (!votes && !placed) {
                 return "this host is not a voter of group " + group.groupId() + " yet";
@@ -179,7 +236,7 @@ public final class Readiness implements AutoCloseable {
         }
 
         if (waiting.isEmpty()) {
-            LOG.info("ready: {} groups can be read and written", groups);
+            LOG.info("all {} groups have served a read through this node", groups);
         } else {
             var unused = rounds.schedule(this::round, ROUND_MS, TimeUnit.MILLISECONDS);
         }

@@ -1,0 +1,57 @@
+package io.flotilla.example.kv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/** When a node counts as unreachable. */
+class ReachabilityTest {
+    private static final long SECOND_NS = 1_000_000_000L;
+
+    private final AtomicLong nowNs = new AtomicLong();
+    private final Queue<CompletableFuture<byte[]>> pings = new ArrayDeque<>();
+    private final Reachability peers = new Reachability(
+            node -> {
+                CompletableFuture<byte[]> ping = new CompletableFuture<>();
+                pings.add(ping);
+                return ping;
+            },
+            nowNs::get);
+
+    private void failPing(FlotillaException failure) {
+        peers.poll(Set.of("n2"));
+        peers.poll(Set.of("n2"));
+        assertThat(pings).hasSize(1);
+        nowNs.addAndGet(2 * SECOND_NS);
+        pings.remove().completeExceptionally(failure);
+    }
+
+    @Test
+    void nodeIsUnreachableFromItsSecondTimeoutUntilItAnswers() {
+        FlotillaException timeout = new FlotillaException.Unavailable(Outcome.UNKNOWN, "no answer", null);
+        failPing(timeout);
+        assertThat(peers.isUnreachable("n2")).isFalse();
+        failPing(timeout);
+        assertThat(peers.isUnreachable("n2")).isTrue();
+
+        peers.poll(Set.of("n2"));
+        pings.remove().complete(new byte[0]);
+
+        assertThat(peers.isUnreachable("n2")).isFalse();
+    }
+
+    @Test
+    void earlierReleaseWithoutThePingIsReachable() {
+        failPing(new FlotillaException.Unsupported("no such service"));
+        failPing(new FlotillaException.Unsupported("no such service"));
+
+        assertThat(peers.isUnreachable("n2")).isFalse();
+    }
+}
