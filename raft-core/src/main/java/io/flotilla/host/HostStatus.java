@@ -6,6 +6,7 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
@@ -49,7 +50,7 @@ public final class HostStatus {
                 && lifecycle.failures().ofRecorded().isEmpty()
                 && lifecycle.joining().isEmpty()
                 && replicas.all().stream().allMatch(HostStatus::serves);
-        return new HostHealth(live, ready, problems());
+        return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.breakdown(), ""));
     }
 
     private static boolean serves(ReplicaHandle handle) {

@@ -31,15 +31,16 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One process of the key-value store. It opens its host, its store and its servers for clients, starts its replica of every group, and serves
- * until it is told to stop (SIGTERM, SIGINT). Exit codes: 2 for settings that cannot be used, 1 when it cannot start with good ones; after
- * an orderly stop 143 (SIGTERM) or 130 (SIGINT), as of every JVM that a signal ends.
+ * until it is told to stop (SIGTERM, SIGINT). Exit codes: 2 for settings that cannot be used, 1 when it cannot start with good ones or
+ * its store has failed; after an orderly stop 143 (SIGTERM) or 130 (SIGINT), as of every JVM that a signal ends.
  */
 public final class KvNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KvNode.class);
@@ -48,13 +49,15 @@ public final class KvNode implements AutoCloseable {
     private static final int FEW_PROCESSORS = 3;
 
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
-    private static final int EXIT_START = 1;
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
+    private static final int EXIT_FAILED = 1;
     private static final int EXIT_SETTINGS = 2;
 
     /** What was opened, the newest first: closed in that order. */
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 
     private final HttpServer http;
+    private final CompletableFuture<String> failure;
 
     /** Null unless it is asked for. */
     private final @Nullable ThriftServer thrift;
@@ -71,6 +74,7 @@ public final class KvNode implements AutoCloseable {
             KvStore store = machines.store();
             NodeRecord.write(config, joins ? config.join() : null);
             NodeParts parts = opened(new NodeParts(config, host, store, metrics, access, joins));
+            failure = parts.failure();
             KvService service = parts.service();
             Listener.Loops loops = Runtime.getRuntime().availableProcessors() <= FEW_PROCESSORS
                     ? Listener.shared(transport::serverOnLoops)
@@ -159,26 +163,20 @@ public final class KvNode implements AutoCloseable {
         }
         try {
             KvNode node = start(KvConfigReader.read(arguments, System.getenv()));
-            CountDownLatch stopped = new CountDownLatch(1);
-            Runtime.getRuntime()
-                    .addShutdownHook(new Thread(
-                            () -> {
-                                node.close();
-                                stopped.countDown();
-                            },
-                            "kv-stop"));
-            stopped.await();
-            return 0;
+            Runtime.getRuntime().addShutdownHook(new Thread(node::close, "kv-stop"));
+            // A signal ends the JVM during this wait.
+            System.err.println("flotilla-kv: exiting after a failure: " + node.failure.join() + "; restart the node");
+            // A failed disk may also block the shutdown hook.
+            CompletableFuture.delayedExecutor(EXIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                    .execute(() -> Runtime.getRuntime().halt(EXIT_FAILED));
+            return EXIT_FAILED;
         } catch (KvConfigException e) {
             e.problems().forEach(problem -> System.err.println("flotilla-kv: " + problem));
             System.err.println("flotilla-kv: not started; --help lists the settings, and help lists the commands");
             return EXIT_SETTINGS;
         } catch (KvStoreException | IOException | FlotillaException e) {
             System.err.println("flotilla-kv: not started: " + e.getMessage());
-            return EXIT_START;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return EXIT_START;
+            return EXIT_FAILED;
         }
     }
 

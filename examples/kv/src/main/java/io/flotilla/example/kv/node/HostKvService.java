@@ -150,7 +150,7 @@ public final class HostKvService implements KvService {
 
     @Override
     public String notReady() {
-        return parts.readiness.reason();
+        return parts.notReady();
     }
 
     @Override

@@ -22,6 +22,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -55,9 +56,10 @@ public final class NodeParts implements AutoCloseable {
 
     private final BackupViews backups;
     private final LocalNode local;
+    private final FailureWatch failures;
     private final @Nullable Joining joining;
     private final ScheduledExecutorService upkeep =
-            Executors.newScheduledThreadPool(2, new DefaultThreadFactory("kv-upkeep", true));
+            Executors.newScheduledThreadPool(3, new DefaultThreadFactory("kv-upkeep", true));
 
     /** @param joins whether the node has yet to ask for its membership */
     public NodeParts(
@@ -79,7 +81,24 @@ public final class NodeParts implements AutoCloseable {
         replicas = new GroupReplicas(config, host, store);
         joining = joins ? new Joining(config, host.info().storeIncarnation()) : null;
         readiness = new Readiness(config, host, reads, replicas, joining);
-        local = new LocalNode(config, host, store, metrics, access, readiness::reason);
+        failures = new FailureWatch(config.dataDir(), () -> {
+            Throwable state = store.failure();
+            return state != null
+                    ? "the key-value store failed: " + state.getMessage()
+                    : host.health().breakdown();
+        });
+        local = new LocalNode(config, host, store, metrics, access, this::notReady);
+    }
+
+    /** Why the node cannot serve; empty when it can. */
+    String notReady() {
+        String advice = failures.advice();
+        return advice.isEmpty() ? readiness.reason() : advice;
+    }
+
+    /** Completes with the reason when the node has failed in a way that a restart can heal. */
+    public CompletableFuture<String> failure() {
+        return failures.exit();
     }
 
     public KvService service() {
@@ -98,6 +117,7 @@ public final class NodeParts implements AutoCloseable {
         if (joining != null) {
             joining.start();
         }
+        repeat(failures);
         repeat(access::reload);
         repeat(backups::expire);
         repeat(cluster::reconcile);

@@ -417,8 +417,7 @@ public final class KvStore implements AutoCloseable {
     }
 
     /** Why the store is fenced; null while it is not. */
-    @Nullable
-    Throwable failure() {
+    public @Nullable Throwable failure() {
         return failure;
     }
 
