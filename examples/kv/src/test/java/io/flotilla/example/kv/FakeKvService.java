@@ -16,6 +16,7 @@ import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvValue;
 import io.flotilla.model.Membership;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -38,6 +39,11 @@ public final class FakeKvService implements KvService {
     public volatile MemberChange change = new MemberChange(MemberChange.State.DONE, "OK");
 
     public volatile String lastChange = "";
+
+    /** When set, the answer to a request for the leaders. */
+    public volatile AdminService.@Nullable Routes routes;
+
+    public final AtomicInteger routeRequests = new AtomicInteger();
 
     /** When set, every call fails with it. */
     public volatile @Nullable RuntimeException failure;
@@ -89,7 +95,17 @@ public final class FakeKvService implements KvService {
 
     @Override
     public AdminService admin() {
-        throw unsupported();
+        return (AdminService) Proxy.newProxyInstance(
+                AdminService.class.getClassLoader(),
+                new Class<?>[] {AdminService.class},
+                (proxy, method, arguments) -> {
+                    AdminService.Routes answer = routes;
+                    if (answer == null || !method.getName().equals("routes")) {
+                        throw unsupported();
+                    }
+                    routeRequests.incrementAndGet();
+                    return CompletableFuture.completedFuture(answer);
+                });
     }
 
     private static FlotillaException unsupported() {

@@ -86,7 +86,7 @@ public final class ClusterAdmin implements AdminService {
             polledNs = System.nanoTime();
             state = host.placement()
                     .observe(NodeCalls.POLL_TIMEOUT)
-                    .thenCompose(view -> NodeCalls.reports(host, view.hosts().keySet())
+                    .thenCompose(view -> NodeCalls.reports(host, view)
                             .thenApply(reports -> new ClusterState(
                                     settings, host.placement().cached(), view, reports, host.addresses())));
         }

@@ -4,11 +4,13 @@ import io.flotilla.NodeHost;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.NodeReport;
+import io.flotilla.placement.ClusterView;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The requests that nodes send each other over the Raft connections. */
@@ -30,16 +32,32 @@ final class NodeCalls {
     /** For status requests, which report a slow node as down. */
     static final Duration POLL_TIMEOUT = Duration.ofSeconds(2);
 
+    /** Long enough to learn that a node runs an earlier release. */
+    private static final Duration DOWN_TIMEOUT = Duration.ofMillis(300);
+
     private NodeCalls() {}
 
     /** Asks each node for its report. Completes when all have answered or failed. */
     static CompletableFuture<Map<String, CompletableFuture<NodeReport>>> reports(
             NodeHost host, Collection<String> nodes) {
+        return reports(host, nodes, node -> POLL_TIMEOUT);
+    }
+
+    /** As {@link #reports(NodeHost, Collection)}, without waiting a second time for the nodes that are down in the view. */
+    static CompletableFuture<Map<String, CompletableFuture<NodeReport>>> reports(NodeHost host, ClusterView view) {
+        return reports(
+                host,
+                view.hosts().keySet(),
+                node -> view.hosts().getOrDefault(node, ClusterView.Host.UP).up() ? POLL_TIMEOUT : DOWN_TIMEOUT);
+    }
+
+    private static CompletableFuture<Map<String, CompletableFuture<NodeReport>>> reports(
+            NodeHost host, Collection<String> nodes, Function<String, Duration> timeout) {
         Map<String, CompletableFuture<NodeReport>> reports = new TreeMap<>();
         nodes.forEach(node -> reports.put(
                 node,
                 host.calls()
-                        .call(node, REPORT, new byte[0], POLL_TIMEOUT)
+                        .call(node, REPORT, new byte[0], timeout.apply(node))
                         .thenApply(bytes -> Json.read(bytes, NodeReport.class))));
         return all(reports.values()).handle((all, failure) -> reports);
     }

@@ -1,6 +1,10 @@
 package io.flotilla.example.kv.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.flotilla.example.kv.thrift.KeyValueException;
+import io.flotilla.example.kv.thrift.OpReply;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -30,6 +34,12 @@ final class Call<T extends @Nullable Object> {
     int attempts;
     volatile long sentNs;
 
+    /** Made by the client itself: it gets one attempt, and its delay is not held against the node. */
+    boolean auxiliary;
+
+    /** Whether this attempt was reported as slow. */
+    volatile boolean slow;
+
     Call(String method, byte @Nullable [] key, boolean writes, TBase<?, ?> arguments, ReplyReader<T> reader) {
         this.method = method;
         this.key = key;
@@ -51,7 +61,26 @@ final class Call<T extends @Nullable Object> {
         };
     }
 
+    /** Returns a copy of a read for another node. It can complete this call, but not fail it. */
+    Call<T> backup() {
+        Call<T> copy = new Call<>(method, key, writes, arguments, reader);
+        copy.auxiliary = true;
+        var unused = copy.result.thenAccept(result::complete);
+        return copy;
+    }
+
     void complete(TProtocol in) throws TException {
-        result.complete(reader.read(in));
+        T value = reader.read(in);
+        if (value instanceof List<?> replies
+                && !replies.isEmpty()
+                && replies.stream().allMatch(Call::isRetryable)) {
+            throw requireNonNull(((OpReply) replies.get(0)).getFailure()); // a batch without any effect
+        }
+        result.complete(value);
+    }
+
+    private static boolean isRetryable(@Nullable Object reply) {
+        KeyValueException failure = reply instanceof OpReply op ? op.getFailure() : null;
+        return failure != null && failure.isRetryable();
     }
 }

@@ -18,6 +18,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import org.apache.thrift.TApplicationException;
 import org.apache.thrift.TBase;
@@ -37,6 +38,9 @@ final class Connection {
     private static final int MAX_REPLY_BYTES = 16 << 20;
     /** Longer than a node takes by default to answer or refuse a call. */
     private static final long SILENCE_NS = 7_000_000_000L;
+    /** A node that takes longer for a call or the handshake may be frozen or cut off, so other nodes are preferred. */
+    private static final long SLOW_NS = 1_500_000_000L;
+
     /** How long a node is avoided after its connection has failed. */
     private static final long AVOID_NS = 1_000_000_000L;
 
@@ -49,6 +53,10 @@ final class Connection {
     private final Map<Integer, Call<?>> sent = new ConcurrentHashMap<>();
     private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
     private volatile long activeNs = System.nanoTime();
+    private volatile boolean established;
+
+    /** Whether a call or the handshake was overdue at the last check. */
+    private volatile boolean slow;
 
     Connection(String address, @Nullable SSLContext tls, BiConsumer<Call<?>, KeyValueException> onFailure) {
         this.address = address;
@@ -77,6 +85,16 @@ final class Connection {
         return failure.get() == null;
     }
 
+    /** Whether it is usable and nothing is overdue. It may still be connecting. */
+    boolean isPrompt() {
+        return isUsable() && !slow;
+    }
+
+    /** Whether the node has answered the handshake, and nothing is overdue. */
+    boolean isHealthy() {
+        return established && isPrompt();
+    }
+
     void send(Call<?> call) {
         unsent.add(call);
         if (!isUsable()) {
@@ -94,10 +112,12 @@ final class Connection {
             out.flush();
             var unused = readFrame(in);
             open.setSoTimeout(0);
+            established = true;
             daemon("kv-client-read-" + address, () -> read(in)).start();
             for (int sequence = 1; isUsable(); sequence++) {
                 Call<?> call = unsent.take();
                 call.sentNs = System.nanoTime();
+                call.slow = false;
                 sent.put(sequence, call);
                 writeFrame(out, call.method, sequence, call.arguments);
                 if (unsent.isEmpty()) {
@@ -169,6 +189,32 @@ final class Connection {
             onFailure.accept(call, e);
         } catch (TException | RuntimeException e) {
             lose(call, "its reply is malformed: " + e);
+        }
+    }
+
+    /** Reports each sent call once when it is overdue, and hands back the calls that wait for an overdue handshake. */
+    void findSlowCalls(long nowNs, Consumer<Call<?>> onSlow) {
+        if (!established) {
+            slow = nowNs - activeNs > SLOW_NS;
+            for (Call<?> call : unsent) {
+                if (slow && !call.auxiliary && unsent.remove(call)) {
+                    onFailure.accept(
+                            call,
+                            new KeyValueException(Outcome.NOT_APPLIED, address + " has not answered the handshake")
+                                    .setRetryable(true));
+                }
+            }
+            return;
+        }
+        List<Call<?>> overdue = sent.values().stream()
+                .filter(call -> !call.auxiliary && nowNs - call.sentNs > SLOW_NS)
+                .toList();
+        slow = !overdue.isEmpty();
+        for (Call<?> call : overdue) {
+            if (!call.slow) {
+                call.slow = true;
+                onSlow.accept(call);
+            }
         }
     }
 

@@ -4,10 +4,12 @@ import static java.util.Objects.requireNonNull;
 
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.thrift.KeyValueException;
+import io.flotilla.example.kv.thrift.Leaders;
 import io.flotilla.example.kv.thrift.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -15,8 +17,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
-import java.util.zip.CRC32;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -25,9 +26,10 @@ final class Dispatcher {
     private static final int MAX_CALLS = 65_536;
     private static final long TICK_MS = 100;
     private static final long REFRESH_NS = 5_000_000_000L;
+    private static final long STALE_REFRESH_NS = 250_000_000L;
     private static final long MAX_PAUSE_MS = 320;
 
-    private final List<String> seeds;
+    private final Topology topology;
     private final long timeoutNs;
     private final @Nullable SSLContext tls;
     private final Map<String, Connection> connections = new ConcurrentHashMap<>();
@@ -36,18 +38,19 @@ final class Dispatcher {
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(task -> Connection.daemon("kv-client-timer", task));
 
-    private volatile List<String> nodes;
-    private volatile List<String> leaders = List.of();
     private volatile boolean stale = true;
     private volatile boolean closed;
-    /** Owned by the timer. */
-    private CompletableFuture<?> refresh = CompletableFuture.completedFuture(null);
+    /** The nodes that have yet to answer a request for the leaders. */
+    private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
-    private long refreshedNs;
+    /** Owned by the timer. */
+    private long refreshedNs = System.nanoTime() - REFRESH_NS;
+
+    /** Owned by the timer. */
+    private int refreshTurn;
 
     Dispatcher(List<String> seeds, Duration timeout, @Nullable SSLContext tls) {
-        this.seeds = seeds;
-        this.nodes = seeds;
+        this.topology = new Topology(seeds);
         this.timeoutNs = timeout.toNanos();
         this.tls = tls;
         var unused = timer.scheduleWithFixedDelay(this::tick, 0, TICK_MS, TimeUnit.MILLISECONDS);
@@ -69,26 +72,40 @@ final class Dispatcher {
             call.result.completeExceptionally(new KeyValueException(Outcome.NOT_APPLIED, "the client is closed"));
             return;
         }
-        Connection connection = call.attempts == 0 ? toLeader(call.key) : null;
-        List<String> candidates = nodes;
-        for (int i = 0; i < candidates.size() && (connection == null || !connection.isUsable()); i++) {
-            connection = connectionTo(candidates.get(Math.floorMod(turn.getAndIncrement(), candidates.size())));
-        }
-        requireNonNull(connection).send(call);
+        send(call, choose(call));
+    }
+
+    private void send(Call<?> call, Connection connection) {
+        connection.send(call);
         if (closed) {
             connection.close("the client is closed");
         }
     }
 
-    private @Nullable Connection toLeader(byte @Nullable [] key) {
-        List<String> known = leaders;
-        if (key == null || known.isEmpty()) {
-            return null;
+    /** Prefers the leader, then a live node that answers, then any node that might. */
+    private Connection choose(Call<?> call) {
+        String address = call.attempts == 0 ? topology.leaderOf(call.key) : "";
+        Connection leader = address.isEmpty() ? null : connectionTo(address);
+        if (leader != null && leader.isHealthy()) {
+            return leader;
         }
-        CRC32 crc = new CRC32();
-        crc.update(key);
-        String leader = known.get((int) (crc.getValue() % known.size()));
-        return leader.isEmpty() ? null : connectionTo(leader);
+        Connection found = next(topology.live(), Connection::isHealthy);
+        found = found != null ? found : next(topology.live(), Connection::isPrompt);
+        found = found != null ? found : next(topology.known(), Connection::isPrompt);
+        found = found != null || leader == null || !leader.isUsable() ? found : leader;
+        found = found != null ? found : next(topology.known(), Connection::isUsable);
+        return found != null ? found : requireNonNull(next(topology.known(), any -> true));
+    }
+
+    private @Nullable Connection next(List<String> nodes, Predicate<Connection> condition) {
+        int first = turn.getAndIncrement();
+        for (int i = 0; i < nodes.size(); i++) {
+            Connection connection = connectionTo(nodes.get(Math.floorMod(first + i, nodes.size())));
+            if (condition.test(connection)) {
+                return connection;
+            }
+        }
+        return null;
     }
 
     /** A failed connection stays in the map for a while, so that its node is avoided. */
@@ -105,6 +122,7 @@ final class Dispatcher {
         }
         long pauseMs = Math.min(MAX_PAUSE_MS, 5L << Math.min(call.attempts, 8));
         if (!failure.isRetryable()
+                || call.auxiliary
                 || closed
                 || call.result.isDone()
                 || System.nanoTime() - call.startNs + TimeUnit.MILLISECONDS.toNanos(pauseMs) >= timeoutNs) {
@@ -116,27 +134,54 @@ final class Dispatcher {
                 .execute(() -> send(call));
     }
 
+    /** A slow read is also sent to another node. The first attempt continues, since the read may simply be large. */
+    private void onSlow(Call<?> call) {
+        stale = true;
+        Connection other = call.writes || call.result.isDone() ? null : next(topology.known(), Connection::isHealthy);
+        if (other != null) {
+            send(call.backup(), other);
+        }
+    }
+
     private void tick() {
         long nowNs = System.nanoTime();
         connections.values().removeIf(connection -> connection.expire(nowNs, timeoutNs));
-        if (refresh.isDone() && (stale || nowNs - refreshedNs > REFRESH_NS)) {
-            stale = false;
+        connections.values().forEach(connection -> connection.findSlowCalls(nowNs, this::onSlow));
+        if (nowNs - refreshedNs > (stale ? STALE_REFRESH_NS : REFRESH_NS)) {
             refreshedNs = nowNs;
-            refresh = submit(new Call<>(
-                            "leaders",
-                            null,
-                            false,
-                            new KeyValue.leaders_args(),
-                            Call.reader(KeyValue.leaders_result::new, KeyValue.leaders_result::getSuccess)))
-                    .thenAccept(found -> {
-                        List<String> live = requireNonNull(found.getNodes());
-                        live.forEach(Connection::parse);
-                        nodes = Stream.concat(seeds.stream(), live.stream())
-                                .distinct()
-                                .toList();
-                        leaders = List.copyOf(requireNonNull(found.getByGroup()));
-                    });
+            refresh();
         }
+    }
+
+    /** Asks the nodes in turn for the leaders, without waiting for one that does not answer. */
+    private void refresh() {
+        List<String> nodes = topology.known();
+        String node = nodes.get(Math.floorMod(refreshTurn++, nodes.size()));
+        if (!asked.add(node)) {
+            return;
+        }
+        Call<Leaders> call = new Call<>(
+                "leaders",
+                null,
+                false,
+                new KeyValue.leaders_args(),
+                Call.reader(KeyValue.leaders_result::new, KeyValue.leaders_result::getSuccess));
+        call.auxiliary = true;
+        var unused = call.result
+                .thenAccept(found -> {
+                    List<String> live = requireNonNull(found.getNodes());
+                    live.forEach(Connection::parse);
+                    stale = !topology.update(live, requireNonNull(found.getByGroup()), System.nanoTime());
+                })
+                .whenComplete((nothing, failure) -> {
+                    asked.remove(node);
+                    if (failure != null
+                            && failure.getCause() instanceof KeyValueException refusal
+                            && !refusal.isRetryable()) {
+                        stale = false; // an earlier release lacks the call
+                    }
+                });
+        send(call, connectionTo(node));
     }
 
     void close() {

@@ -1,0 +1,81 @@
+package io.flotilla.example.kv.client;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the client knows about the nodes and leaders. A node that is cut off reports only itself, so one answer never
+ * removes the other nodes, and an answer with fewer leaders does not replace a recent one. Thread safe.
+ */
+final class Topology {
+    /** After this long, any answer replaces the current one. */
+    private static final long TRUST_NS = 10_000_000_000L;
+
+    /** A node is forgotten after it was absent from complete answers for this long. */
+    private static final long FORGET_NS = 60_000_000_000L;
+
+    private final List<String> seeds;
+
+    /** When each node was last reported. Guarded by {@code this}. */
+    private final Map<String, Long> reportedNs = new LinkedHashMap<>();
+
+    private volatile List<String> known;
+    private volatile List<String> live;
+    private volatile List<String> leaders = List.of();
+
+    /** When {@link #live} and {@link #leaders} were set. Guarded by {@code this}. */
+    private long adoptedNs;
+
+    Topology(List<String> seeds) {
+        this.seeds = seeds;
+        this.known = seeds;
+        this.live = seeds;
+    }
+
+    /** The seeds and all nodes that were reported recently; never empty. */
+    List<String> known() {
+        return known;
+    }
+
+    /** The nodes that are up according to the best recent answer. */
+    List<String> live() {
+        return live;
+    }
+
+    /** The address of the key's leader; empty if it is unknown. */
+    String leaderOf(byte @Nullable [] key) {
+        List<String> byGroup = leaders;
+        if (key == null || byGroup.isEmpty()) {
+            return "";
+        }
+        CRC32 crc = new CRC32();
+        crc.update(key);
+        return byGroup.get((int) (crc.getValue() % byGroup.size()));
+    }
+
+    /** Takes one node's answer. Returns false if another node should be asked soon, because this one may be cut off. */
+    synchronized boolean update(List<String> nodes, List<String> byGroup, long nowNs) {
+        boolean complete = led(byGroup) == byGroup.size() && nodes.size() >= live.size();
+        if (led(byGroup) >= led(leaders) || nowNs - adoptedNs > TRUST_NS) {
+            live = List.copyOf(nodes);
+            leaders = List.copyOf(byGroup);
+            adoptedNs = nowNs;
+        }
+        nodes.forEach(node -> reportedNs.put(node, nowNs));
+        if (complete) {
+            reportedNs.values().removeIf(atNs -> nowNs - atNs > FORGET_NS);
+        }
+        known = Stream.concat(seeds.stream(), reportedNs.keySet().stream())
+                .distinct()
+                .toList();
+        return complete;
+    }
+
+    private static long led(List<String> byGroup) {
+        return byGroup.stream().filter(leader -> !leader.isEmpty()).count();
+    }
+}

@@ -1,0 +1,85 @@
+package io.flotilla.example.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.AdminService;
+import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.example.kv.thrift.ThriftLimits;
+import io.flotilla.example.kv.thrift.ThriftServer;
+import io.flotilla.example.kv.thrift.Value;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The Java client with one bad node. The nodes are fakes behind real Thrift servers. */
+class ClientFailoverTest {
+    private final List<FakeKvService> services = List.of(new FakeKvService(), new FakeKvService());
+    private final List<ThriftServer> servers = new ArrayList<>();
+    private final List<String> addresses = new ArrayList<>();
+
+    @BeforeEach
+    void start() throws IOException {
+        for (FakeKvService service : services) {
+            ThriftServer server = ThriftServer.start(
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1, ThriftLimits.DEFAULT, null, service);
+            servers.add(server);
+            addresses.add("127.0.0.1:" + server.port());
+        }
+        services.forEach(service -> service.routes = new AdminService.Routes(List.of(addresses.get(0)), addresses));
+    }
+
+    @AfterEach
+    void stop() {
+        servers.forEach(ThriftServer::close);
+    }
+
+    /** Returns a client of the first node that has learned of the second. */
+    private KvClient connect() {
+        KvClient client = KvClient.connect(List.of(addresses.get(0)), TestNodes.TIMEOUT, null);
+        TestNodes.await(() -> assertThat(services.get(1).routeRequests).hasPositiveValue());
+        return client;
+    }
+
+    @Test
+    void clientKeepsTheNodesThatAnIsolatedNodeOmits() {
+        try (KvClient client = connect()) {
+            FakeKvService isolated = services.get(0);
+            isolated.routes = new AdminService.Routes(List.of(""), List.of(addresses.get(0)));
+            services.forEach(service ->
+                    service.failure = new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "no leader", null));
+            int before = isolated.routeRequests.get();
+
+            CompletableFuture<Long> put = client.put("key", new byte[1]);
+            TestNodes.await(() -> assertThat(isolated.routeRequests).hasValueGreaterThan(before + 1));
+            services.get(1).failure = null;
+
+            assertThat(put.join()).isPositive();
+            assertThat(services.get(1).values).containsKey("key");
+        }
+    }
+
+    @Test
+    void readThatANodeHoldsIsAnsweredByAnotherAndAWriteIsNotRepeated() {
+        try (KvClient client = connect()) {
+            FakeKvService frozen = services.get(0);
+            frozen.heldKey = "key";
+            CompletableFuture<Long> put = client.put("key", new byte[1]);
+            CompletableFuture<Value> get = client.get("key");
+            TestNodes.await(() -> assertThat(frozen.held).hasValue(2));
+
+            assertThat(get.join().getRevision()).isZero();
+            frozen.release.complete(null);
+
+            TestNodes.await(() -> assertThat(put).isDone());
+            assertThat(services.get(1).values).doesNotContainKey("key");
+        }
+    }
+}
