@@ -6,6 +6,8 @@ import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.store.BackupFile;
 import io.flotilla.example.kv.store.KvPage;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -25,6 +27,9 @@ import picocli.CommandLine.Parameters;
         footerHeading = "%nExample:%n",
         footer = "  flotilla-kv backup /backup/kv.fkvb")
 final class BackupCommand extends ClusterAction {
+    /** Per group; the second one finds the new leader. */
+    private static final int ATTEMPTS = 2;
+
     @Parameters(paramLabel = "FILE", description = "Replaced only if the backup succeeds.")
     Path file = Path.of("");
 
@@ -45,11 +50,16 @@ final class BackupCommand extends ClusterAction {
         String checksum;
         try {
             try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE);
+                    FileChannel spool = FileChannel.open(
+                            Files.createTempFile(directory, ".backup-", ".group"),
+                            StandardOpenOption.READ,
+                            StandardOpenOption.WRITE,
+                            StandardOpenOption.DELETE_ON_CLOSE);
                     ProgressBar bar = progress("backup", source.groups())) {
                 BackupFile.Writer writer =
                         new BackupFile.Writer(Channels.newOutputStream(channel), source.deployment(), source.groups());
                 for (int group = 0; group < source.groups(); group++) {
-                    copy(group, writer);
+                    copy(group, spool, writer);
                     bar.step();
                 }
                 checksum = writer.end();
@@ -79,28 +89,54 @@ final class BackupCommand extends ClusterAction {
         return 0;
     }
 
-    private void copy(int group, BackupFile.Writer writer) throws IOException {
-        try {
-            AdminService.BackupView view = cluster.result(
-                    "POST", Endpoints.target("/raft/backup", "group", group), AdminService.BackupView.class);
-            writer.beginGroup(view.index());
-            for (String after = ""; after != null; ) {
-                KvPage page = KvPage.decode(cluster.send(
-                                "GET",
-                                Endpoints.target("/raft/backup", "host", view.host(), "id", view.id(), "after", after),
-                                new byte[0])
-                        .body());
-                writer.write(page);
-                keys += page.items().size();
-                after = page.more() ? new String(page.lastKey(), UTF_8) : null;
-            }
-            writer.endGroup();
-        } catch (CommandFailure e) {
-            throw e.exitCode == CommandFailure.DENIED
-                    ? e
-                    : new CommandFailure(
+    /** A group is first downloaded to the spool file, so that it can start again if the node that holds its state fails. */
+    private void copy(int group, FileChannel spool, BackupFile.Writer writer) throws IOException {
+        writer.beginGroup(downloadWithRetry(group, spool));
+        DataInputStream in = new DataInputStream(Channels.newInputStream(spool.position(0)));
+        for (boolean more = true; more; ) {
+            KvPage page = KvPage.decode(in.readNBytes(in.readInt()));
+            writer.write(page);
+            keys += page.items().size();
+            more = page.more();
+        }
+        writer.endGroup();
+    }
+
+    private long downloadWithRetry(int group, FileChannel spool) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return download(group, spool);
+            } catch (CommandFailure e) {
+                if (e.exitCode == CommandFailure.DENIED) {
+                    throw e;
+                }
+                if (attempt == ATTEMPTS) {
+                    throw new CommandFailure(
                             CommandFailure.UNAVAILABLE,
                             "group " + group + " cannot be read, so " + file + " is unchanged: " + e.getMessage());
+                }
+            }
         }
+    }
+
+    /** Replaces the content of the spool file with the group's pages, each after its length. Returns their log index. */
+    private long download(int group, FileChannel spool) throws IOException {
+        AdminService.BackupView view =
+                cluster.result("POST", Endpoints.target("/raft/backup", "group", group), AdminService.BackupView.class);
+        DataOutputStream out = new DataOutputStream(Channels.newOutputStream(spool.truncate(0)));
+        for (String after = ""; after != null; ) {
+            // One attempt: every endpoint would wait for the same node.
+            byte[] bytes = cluster.send(
+                            "GET",
+                            Endpoints.target("/raft/backup", "host", view.host(), "id", view.id(), "after", after),
+                            new byte[0],
+                            1)
+                    .body();
+            out.writeInt(bytes.length);
+            out.write(bytes);
+            KvPage page = KvPage.decode(bytes);
+            after = page.more() ? new String(page.lastKey(), UTF_8) : null;
+        }
+        return view.index();
     }
 }

@@ -17,11 +17,13 @@ import java.net.URLEncoder;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -29,6 +31,9 @@ import picocli.CommandLine.Option;
 /** The options that reach a cluster, and requests to it. A request moves on to the next endpoint only when that is safe. */
 final class Endpoints {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+
+    /** Requests that are not GETs, but that do no harm if they are applied twice. */
+    private static final Pattern REPEATABLE = Pattern.compile("/raft/(backup|check|del|drain|transfer)\\?.*");
 
     @Option(
             names = "--endpoints",
@@ -72,6 +77,12 @@ final class Endpoints {
     private @Nullable NodeHttpClient http;
     private int current;
 
+    /** Whether probes have selected the current endpoint, and it has not failed since. */
+    private boolean chosen;
+
+    private final EndpointWatch watch = new EndpointWatch((address, path, limit) ->
+            exchange(address, "GET", path, new byte[0], limit).statusCode());
+
     /** Builds a path with a query from names and values; null values are left out. */
     static String target(String path, @Nullable Object... pairs) {
         StringJoiner query = new StringJoiner("&", path + "?", "").setEmptyValue(path);
@@ -96,18 +107,33 @@ final class Endpoints {
 
     /** Returns a successful response, and otherwise throws {@link CommandFailure}. */
     HttpResponse<byte[]> send(String method, String target, byte[] body) throws IOException {
+        return send(method, target, body, addresses.size());
+    }
+
+    /** As {@link #send(String, String, byte[])}, trying at most this many endpoints. */
+    HttpResponse<byte[]> send(String method, String target, byte[] body, int attempts) throws IOException {
         List<String> failures = new ArrayList<>();
-        NodeHttpClient client = client();
-        for (int i = 0; i < addresses.size(); i++, current++) {
+        boolean repeatable = method.equals("GET") || REPEATABLE.matcher(target).matches();
+        int exitCode = CommandFailure.UNAVAILABLE;
+        chooseEndpoint();
+        for (int i = 0; i < attempts; i++, current++, chosen = false) {
             String address = addresses.get(current % addresses.size());
             try {
-                HttpResponse<byte[]> response = client.send(
-                        node(address), request(address, method, target, body), HttpResponse.BodyHandlers.ofByteArray());
+                if (i > 0 && !repeatable && watch.isSilent(address)) {
+                    failures.add("no answer from " + address);
+                    continue;
+                }
+                HttpResponse<byte[]> response = addresses.size() == 1
+                        ? exchange(address, method, target, body, timeout)
+                        : watch.whileAnswering(address, () -> exchange(address, method, target, body, timeout));
                 if (response.statusCode() < 300) {
+                    chosen = true;
                     return response;
                 }
                 CommandFailure failure = failure(response);
-                if (failure.exitCode != CommandFailure.UNAVAILABLE) {
+                if (repeatable && failure.exitCode == CommandFailure.UNKNOWN) {
+                    exitCode = CommandFailure.UNKNOWN;
+                } else if (failure.exitCode != CommandFailure.UNAVAILABLE) {
                     throw failure;
                 }
                 failures.add(address + ": " + failure.getMessage());
@@ -117,18 +143,40 @@ final class Endpoints {
                 failures.add("TLS with " + address + " failed (" + e.getMessage()
                         + "); check --tls.ca and the node's http.tls");
             } catch (IOException e) {
-                String message =
-                        "no answer from " + address + " (" + e.getMessage() + "); if it serves HTTPS, give --tls.ca";
-                if (!method.equals("GET")) {
+                String message = "no answer from " + address + " (" + e.getMessage() + ")"
+                        + (e instanceof HttpTimeoutException ? "" : "; if it serves HTTPS, give --tls.ca");
+                if (!repeatable) {
                     throw new CommandFailure(CommandFailure.UNKNOWN, message + "; the request may have been applied");
                 }
+                exitCode = method.equals("GET") ? exitCode : CommandFailure.UNKNOWN;
                 failures.add(message);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new CommandFailure(CommandFailure.UNKNOWN, "interrupted");
             }
         }
-        throw new CommandFailure(CommandFailure.UNAVAILABLE, String.join("; ", failures));
+        throw new CommandFailure(exitCode, String.join("; ", failures));
+    }
+
+    /** Prefers a ready node. A write to a frozen one would have an unknown outcome, and an isolated one reports the others as down. */
+    private void chooseEndpoint() throws IOException {
+        var unused = client(); // created before the probes' threads use it
+        if (!chosen && addresses.size() > 1) {
+            try {
+                current = watch.choose(addresses, current);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new CommandFailure(CommandFailure.UNAVAILABLE, "interrupted");
+            }
+        }
+    }
+
+    private HttpResponse<byte[]> exchange(String address, String method, String target, byte[] body, Duration limit)
+            throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(request(address, method, target, body), (name, value) -> true)
+                .timeout(limit)
+                .build();
+        return client().send(node(address), request, HttpResponse.BodyHandlers.ofByteArray());
     }
 
     static JsonObject envelope(HttpResponse<byte[]> response) {
@@ -189,7 +237,6 @@ final class Endpoints {
         try {
             boolean secure = address.startsWith("https://") || (ca != null && !address.startsWith("http://"));
             HttpRequest.Builder request = HttpRequest.newBuilder(NodeHttpClient.uri(secure, node(address), target))
-                    .timeout(timeout)
                     .method(method, HttpRequest.BodyPublishers.ofByteArray(body))
                     .header(
                             "Content-Type",

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.util.Map;
 import me.tongfei.progressbar.ProgressBar;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -54,17 +55,24 @@ final class NodeCommands {
             long deadlineNs =
                     System.nanoTime() + Durations.parse("--wait", wait).toNanos();
             try (ProgressBar bar = progress("remove " + node, replicas())) {
-                for (HttpResponse<byte[]> response = ask(); response.statusCode() != 200; response = ask()) {
+                String progress = ask();
+                while (progress != null) {
                     if (System.nanoTime() - deadlineNs >= 0) {
                         throw new CommandFailure(
-                                CommandFailure.FAILED,
-                                node + " is still leaving after " + wait + ": "
-                                        + Endpoints.envelope(response)
-                                                .get("msg")
-                                                .getAsString());
+                                CommandFailure.FAILED, node + " is still leaving after " + wait + ": " + progress);
                     }
+                    bar.setExtraMessage(Table.printable(progress));
                     Thread.sleep(POLL_MS);
-                    bar.stepTo(Math.max(0, bar.getMax() - replicas()));
+                    try {
+                        bar.stepTo(Math.max(0, bar.getMax() - replicas()));
+                        progress = ask();
+                    } catch (CommandFailure e) {
+                        if (e.exitCode != CommandFailure.UNAVAILABLE && e.exitCode != CommandFailure.UNKNOWN) {
+                            throw e;
+                        }
+                        // The removal was accepted, and continues.
+                        progress = "its progress is unknown: " + e.getMessage();
+                    }
                 }
                 bar.stepTo(bar.getMax());
             }
@@ -72,8 +80,13 @@ final class NodeCommands {
             return 0;
         }
 
-        private HttpResponse<byte[]> ask() throws IOException {
-            return cluster.send("DELETE", Endpoints.target("/raft/del", "host", node), new byte[0]);
+        /** Requests the removal, and returns its progress; null when it is done. */
+        private @Nullable String ask() throws IOException {
+            HttpResponse<byte[]> response =
+                    cluster.send("DELETE", Endpoints.target("/raft/del", "host", node), new byte[0]);
+            return response.statusCode() == 200
+                    ? null
+                    : Endpoints.envelope(response).get("msg").getAsString();
         }
 
         private int replicas() throws IOException {

@@ -1,0 +1,112 @@
+package io.flotilla.example.kv.cli;
+
+import java.io.IOException;
+import java.net.http.HttpTimeoutException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Uses the nodes' probes to keep a command away from a node that is stopped, frozen or cut off. */
+final class EndpointWatch {
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+    private static final long CHECK_MS = 1_000;
+
+    /** Sends a GET request, and returns its HTTP status. */
+    interface Probe {
+        int status(String address, String path, Duration timeout) throws IOException, InterruptedException;
+    }
+
+    /** What a probe found, the best first. {@code FAILED} is a quick failure, which the request itself will explain. */
+    private enum State {
+        READY,
+        UNREADY,
+        FAILED,
+        SILENT
+    }
+
+    private final Probe probe;
+
+    EndpointWatch(Probe probe) {
+        this.probe = probe;
+    }
+
+    /** Returns the position of the first ready node, counting on from {@code start}; or else of the best other one. */
+    int choose(List<String> addresses, int start) throws InterruptedException {
+        List<Future<State>> states = addresses.stream()
+                .map(address -> inBackground(() -> state(address, "/readyz")))
+                .toList();
+        int best = start;
+        State bestState = State.SILENT;
+        try {
+            for (int i = start; i < start + addresses.size() && bestState != State.READY; i++) {
+                State state = states.get(i % addresses.size()).get();
+                if (state.compareTo(bestState) < 0) {
+                    best = i;
+                    bestState = state;
+                }
+            }
+        } catch (ExecutionException e) {
+            throw unchecked(e);
+        }
+        return best;
+    }
+
+    /** Whether the node leaves a probe unanswered. */
+    boolean isSilent(String address) throws InterruptedException {
+        return state(address, "/healthz") == State.SILENT;
+    }
+
+    /**
+     * Runs a request, which may take long, for as long as its node answers probes.
+     *
+     * @throws HttpTimeoutException if the node has stopped answering; the request may have reached it
+     */
+    <T> T whileAnswering(String address, Callable<T> request) throws IOException, InterruptedException {
+        Future<T> response = inBackground(request);
+        try {
+            while (true) {
+                try {
+                    return response.get(CHECK_MS, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException e) {
+                    if (isSilent(address) && !response.isDone()) {
+                        throw new HttpTimeoutException("it has stopped answering");
+                    }
+                }
+            }
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof IOException failure) {
+                throw failure;
+            }
+            throw unchecked(e);
+        } finally {
+            response.cancel(true);
+        }
+    }
+
+    private State state(String address, String path) throws InterruptedException {
+        try {
+            return probe.status(address, path, PROBE_TIMEOUT) == 200 ? State.READY : State.UNREADY;
+        } catch (HttpTimeoutException e) {
+            return State.SILENT;
+        } catch (IOException e) {
+            return State.FAILED;
+        }
+    }
+
+    private static RuntimeException unchecked(ExecutionException e) {
+        return e.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(e);
+    }
+
+    private static <T> Future<T> inBackground(Callable<T> work) {
+        FutureTask<T> task = new FutureTask<>(work);
+        Thread thread = new Thread(task, "kv-request");
+        thread.setDaemon(true);
+        thread.start();
+        return task;
+    }
+}
