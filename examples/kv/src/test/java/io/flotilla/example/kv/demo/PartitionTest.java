@@ -112,6 +112,19 @@ class PartitionTest {
         wipedFounderIsRefused(nodes.get(2));
     }
 
+    @Test
+    void nodeThatHearsItsPeersButCannotReachThemIsNotReady() throws IOException {
+        link(2, 0).hold();
+        link(2, 1).hold();
+
+        try (NodeClient client = new NodeClient(nodes.get(2).httpPort())) {
+            await().until(() -> client.get("/readyz", false).text().contains("does not answer this node"));
+        }
+
+        heal();
+        nodes.get(2).awaitReady(PATIENCE_SECONDS);
+    }
+
     private void wipedFounderIsRefused(NodeProcess node) throws IOException {
         node.end();
         remove(node.dataDir());
