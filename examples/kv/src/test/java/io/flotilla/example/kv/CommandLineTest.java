@@ -125,6 +125,9 @@ class CommandLineTest extends NodesTestBase {
         Stream.of("inspect", "verify", "compact")
                 .forEach(command -> assertThat(nodes.fails(1, 1, command, dir)).contains("in use"));
         nodes.stop(2);
+        TestNodes.await(() -> assertThat(nodes.cli(1, "check").out())
+                .contains("3 replicas were not checked")
+                .doesNotContain("rebuild"));
         assertThat(nodes.succeeds(1, "verify", dir)).contains("intact");
         assertThat(nodes.succeeds(1, "inspect", dir)).contains("n1,n2,n3");
         Path state = nodes.dataDir(2).resolve("kv/data.mdb");

@@ -5,8 +5,11 @@ import io.flotilla.example.kv.api.Deployment;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.stream.LongStream;
 import me.tongfei.progressbar.ProgressBar;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +23,7 @@ import picocli.CommandLine.Option;
         footer = "  flotilla-kv check")
 final class CheckCommand extends ClusterAction {
     private static final String NOT_CHECKED = "not checked: ";
+    private static final int PARALLEL_GROUPS = 32;
 
     @Option(names = "--group", paramLabel = "N", description = "Only this group.")
     @Nullable
@@ -29,7 +33,7 @@ final class CheckCommand extends ClusterAction {
     record Finding(long group, String node, String problem) {}
 
     @Override
-    int run() throws IOException {
+    int run() throws IOException, InterruptedException {
         long[] groups = only != null
                 ? new long[] {only}
                 : LongStream.range(
@@ -40,17 +44,14 @@ final class CheckCommand extends ClusterAction {
         List<Finding> findings = new ArrayList<>();
         cluster.timeout = Duration.ofMinutes(6);
         try (ProgressBar bar = progress("check", groups.length)) {
-            for (long group : groups) {
-                JsonObject report = cluster.result("POST", Endpoints.target("/raft/check", "group", group))
-                        .getAsJsonObject();
-                report.getAsJsonArray("divergent")
-                        .forEach(node -> findings.add(
-                                new Finding(group, node.getAsString(), "differs at index " + report.get("index"))));
-                report.getAsJsonObject("failures")
-                        .asMap()
-                        .forEach(
-                                (node, why) -> findings.add(new Finding(group, node, NOT_CHECKED + why.getAsString())));
-                bar.step();
+            for (int next = 0; next < groups.length; ) {
+                // Each group waits for a node that does not answer, so the groups then share that wait.
+                boolean waits = findings.stream().anyMatch(finding -> finding.problem.startsWith(NOT_CHECKED));
+                int end = Math.min(groups.length, next + (waits ? PARALLEL_GROUPS : 1));
+                findings.addAll(
+                        waits ? checkTogether(Arrays.copyOfRange(groups, next, end)) : check(cluster, groups[next]));
+                bar.stepTo(end);
+                next = end;
             }
         }
         Table table = new Table("GROUP", "NODE", "PROBLEM");
@@ -59,6 +60,35 @@ final class CheckCommand extends ClusterAction {
                 Map.of("groups", groups.length, "consistent", findings.isEmpty(), "findings", findings),
                 findings.isEmpty() ? "All replicas of " + groups.length + " groups agree." : table + advice(findings));
         return findings.isEmpty() ? 0 : CommandFailure.FAILED;
+    }
+
+    private List<Finding> checkTogether(long[] groups) throws IOException, InterruptedException {
+        List<Future<List<Finding>>> checks = Arrays.stream(groups)
+                .mapToObj(group -> EndpointWatch.inBackground(() -> check(cluster.copy(), group)))
+                .toList();
+        List<Finding> findings = new ArrayList<>();
+        for (Future<List<Finding>> check : checks) {
+            try {
+                findings.addAll(check.get());
+            } catch (ExecutionException e) {
+                throw EndpointWatch.rethrow(e);
+            }
+        }
+        return findings;
+    }
+
+    private static List<Finding> check(Endpoints endpoints, long group) throws IOException {
+        JsonObject report = endpoints
+                .result("POST", Endpoints.target("/raft/check", "group", group))
+                .getAsJsonObject();
+        List<Finding> findings = new ArrayList<>();
+        report.getAsJsonArray("divergent")
+                .forEach(node -> findings.add(
+                        new Finding(group, node.getAsString(), "differs at index " + report.get("index"))));
+        report.getAsJsonObject("failures")
+                .asMap()
+                .forEach((node, why) -> findings.add(new Finding(group, node, NOT_CHECKED + why.getAsString())));
+        return findings;
     }
 
     private static String advice(List<Finding> findings) {

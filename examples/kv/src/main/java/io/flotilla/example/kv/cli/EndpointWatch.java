@@ -36,7 +36,7 @@ final class EndpointWatch {
     }
 
     /** Returns the position of the first ready node, counting on from {@code start}; or else of the best other one. */
-    int choose(List<String> addresses, int start) throws InterruptedException {
+    int choose(List<String> addresses, int start) throws IOException, InterruptedException {
         List<Future<State>> states = addresses.stream()
                 .map(address -> inBackground(() -> state(address, "/readyz")))
                 .toList();
@@ -51,7 +51,7 @@ final class EndpointWatch {
                 }
             }
         } catch (ExecutionException e) {
-            throw unchecked(e);
+            throw rethrow(e);
         }
         return best;
     }
@@ -79,10 +79,7 @@ final class EndpointWatch {
                 }
             }
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof IOException failure) {
-                throw failure;
-            }
-            throw unchecked(e);
+            throw rethrow(e);
         } finally {
             response.cancel(true);
         }
@@ -98,11 +95,16 @@ final class EndpointWatch {
         }
     }
 
-    private static RuntimeException unchecked(ExecutionException e) {
+    /** Throws the failure of background work if it is an I/O error, and otherwise returns it as an unchecked exception. */
+    static RuntimeException rethrow(ExecutionException e) throws IOException {
+        if (e.getCause() instanceof IOException failure) {
+            throw failure;
+        }
         return e.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(e);
     }
 
-    private static <T> Future<T> inBackground(Callable<T> work) {
+    /** Runs work on a new daemon thread. */
+    static <T> Future<T> inBackground(Callable<T> work) {
         FutureTask<T> task = new FutureTask<>(work);
         Thread thread = new Thread(task, "kv-request");
         thread.setDaemon(true);

@@ -96,6 +96,19 @@ final class Endpoints {
         return query.toString();
     }
 
+    /** Returns an instance for another thread, with the same client and endpoint. This one must have sent a request. */
+    Endpoints copy() {
+        Endpoints copy = new Endpoints();
+        copy.addresses = addresses;
+        copy.token = token;
+        copy.ca = ca;
+        copy.timeout = timeout;
+        copy.http = http;
+        copy.current = current;
+        copy.chosen = chosen;
+        return copy;
+    }
+
     /** Returns the result of a request without a body. */
     JsonElement result(String method, String target) throws IOException {
         return envelope(send(method, target, new byte[0])).get("result");
