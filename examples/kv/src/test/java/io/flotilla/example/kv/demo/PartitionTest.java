@@ -113,7 +113,8 @@ class PartitionTest {
     }
 
     @Test
-    void nodeThatHearsItsPeersButCannotReachThemIsNotReady() throws IOException {
+    void nodeThatHearsItsPeersButCannotReachThemIsNotReady() throws IOException, InterruptedException {
+        startClients(); // the writes keep every group active, so the node keeps hearing its leaders
         link(2, 0).hold();
         link(2, 1).hold();
 
@@ -123,6 +124,7 @@ class PartitionTest {
 
         heal();
         nodes.get(2).awaitReady(PATIENCE_SECONDS);
+        stopClients();
     }
 
     private void wipedFounderIsRefused(NodeProcess node) throws IOException {
