@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # chaos.sh [--seconds=N] [--seed=N] [--nodes=3|5] [--replicas=3] [--history=FILE]: runs key-value nodes as processes with
 # a proxy on each link, injects seeded faults, and checks that the clients' history is linearizable.
+# chaos.sh --workload=operator: five nodes with placement are removed, added, wiped, drained, restarted, backed up and
+# checked during the faults. Batches and the Java client join the load, and a ready node must serve.
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.
 # chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.

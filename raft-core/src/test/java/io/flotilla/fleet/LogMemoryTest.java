@@ -19,9 +19,17 @@ class LogMemoryTest {
     /** A tenth of what the groups write. */
     private static final long SLACK_BYTES = (long) GROUPS * COMMAND.length / 10;
 
-    private final ManyGroups groups = new ManyGroups(GROUPS, new InternalLimits(
-            PRODUCTION.maxMessageBytes(), PRODUCTION.maxSessions(), PRODUCTION.pacedRounds(), PRODUCTION.groupsInProgress(),
-            PRODUCTION.manyAwake(), PRODUCTION.logBlocks(), LIMIT_BYTES, true));
+    private final ManyGroups groups = new ManyGroups(
+            GROUPS,
+            new InternalLimits(
+                    PRODUCTION.maxMessageBytes(),
+                    PRODUCTION.maxSessions(),
+                    PRODUCTION.pacedRounds(),
+                    PRODUCTION.groupsInProgress(),
+                    PRODUCTION.manyAwake(),
+                    PRODUCTION.logBlocks(),
+                    LIMIT_BYTES,
+                    true));
 
     private long mostBytes;
 
@@ -49,12 +57,16 @@ class LogMemoryTest {
     }
 
     private void awaitCatchUp() {
-        List<Long> lastIndexes = groups.stage.host("h1").info().groups().stream().map(info -> info.lastIndex()).toList();
-        groups.until(() -> {
-            measure();
-            return groups.stage.host("h3").info().groups().stream()
-                .allMatch(info -> info.appliedIndex() >= lastIndexes.get((int) info.groupId() - 1));
-        }, 60_000);
+        List<Long> lastIndexes = groups.stage.host("h1").info().groups().stream()
+                .map(info -> info.lastIndex())
+                .toList();
+        groups.until(
+                () -> {
+                    measure();
+                    return groups.stage.host("h3").info().groups().stream()
+                            .allMatch(info -> info.appliedIndex() >= lastIndexes.get((int) info.groupId() - 1));
+                },
+                60_000);
     }
 
     @Test

@@ -30,8 +30,10 @@ public final class InboundBatch {
         this.bytes = bytes;
     }
 
-/** Whether the frame is of the type that carries entries. */
-boolean hasAppends() { return !messages.isEmpty() && FrameWriter.typeOf(messages.get(0)) == FrameType.MESSAGES; }
+    /** Whether the frame is of the type that carries entries. */
+    boolean hasAppends() {
+        return !messages.isEmpty() && FrameWriter.typeOf(messages.get(0)) == FrameType.MESSAGES;
+    }
 
     boolean isEmpty() {
         return messages.isEmpty() && requests.isEmpty() && responses.isEmpty();

@@ -32,8 +32,8 @@ public final class Inbox {
     /** Of the frames whose batches wait. */
     private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
 
-/** A lower limit for frames with entries, because leaders send those again. */
-private final long maxAppendBytes;
+    /** A lower limit for frames with entries, because leaders send those again. */
+    private final long maxAppendBytes;
 
     private final ManyToOneConcurrentArrayQueue<Request> requests =
             new ManyToOneConcurrentArrayQueue<>(REQUEST_CAPACITY);
@@ -45,7 +45,8 @@ private final long maxAppendBytes;
     /** Why requests are answered no more; null while they are. */
     private volatile @Nullable FlotillaException ended;
 
-    public Inbox(long maxAppendBytes) { this.maxAppendBytes = maxAppendBytes;
+    public Inbox(long maxAppendBytes) {
+        this.maxAppendBytes = maxAppendBytes;
     }
 
     /** Wakes the worker by {@code running}; before that, what is handed over waits for its first turn. */
@@ -107,7 +108,8 @@ private final long maxAppendBytes;
 
     /** Adds what a frame brought; false if it is dropped because too many wait. {@link #wake} follows. */
     public boolean offer(InboundBatch batch) {
-        if ((batch.hasAppends() && networkBytes.lentBytes() + batch.bytes > maxAppendBytes) || !networkBytes.take(batch.bytes)) {
+        if ((batch.hasAppends() && networkBytes.lentBytes() + batch.bytes > maxAppendBytes)
+                || !networkBytes.take(batch.bytes)) {
             return false;
         }
         boolean taken = network.offer(batch);

@@ -1,6 +1,8 @@
 package io.flotilla.example.chaos;
 
 import io.flotilla.example.chaos.fault.Fault;
+import io.flotilla.example.chaos.fault.Faults;
+import io.flotilla.example.chaos.operator.DuringOperation;
 import io.flotilla.history.EventType;
 import io.flotilla.history.Explanation;
 import io.flotilla.history.HistoryReader;
@@ -37,7 +39,7 @@ public final class Chaos {
         this.console = console;
         Path named = options.history();
         this.history = named == null ? directory.resolve("history.jsonl") : named.toAbsolutePath();
-        this.deployment = new Deployment(directory, options.nodes(), options.replicas());
+        this.deployment = new Deployment(directory, options.nodes(), options.replicas(), options.operator());
     }
 
     /** See {@link ChaosOptions#USAGE}. */
@@ -118,13 +120,16 @@ public final class Chaos {
     }
 
     private void play(Verdict verdict) throws IOException, InterruptedException, MalformedHistoryException {
-        console.say(
-                "Starting " + options.nodes() + " nodes, a proxy on each link between them; seed " + options.seed());
+        console.say("Starting " + options.nodes() + " nodes behind proxies; seed " + options.seed());
         deployment.start();
         console.say("Every group has a leader. Injecting faults under load for " + options.seconds() + " s:");
         try (Recorder recorder = new Recorder(history)) {
             Workload workload = new Workload(deployment, recorder, options.seed());
-            Nemesis nemesis = new Nemesis(deployment, options.seed(), console::say);
+            Nemesis nemesis = new Nemesis(deployment, faults(), options.seed(), console::say);
+            ServiceWatch watch = new ServiceWatch(deployment);
+            if (options.operator()) {
+                watch.start();
+            }
             workload.start();
             try {
                 nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds()));
@@ -134,6 +139,7 @@ public final class Chaos {
                 console.say("Fault injection stopped early: " + verdict.words() + ". Reading every key on every node.");
             }
             workload.stop();
+            watch.finish(verdict);
             int lost = workload.lost();
             recorder.close();
             if (options.sabotage()) {
@@ -141,6 +147,13 @@ public final class Chaos {
             }
             judge(verdict, recorder, workload, nemesis, lost);
         }
+    }
+
+    private List<Fault> faults() {
+        if (options.operator()) {
+            return DuringOperation.all();
+        }
+        return options.replicas() == 0 ? Faults.all() : Faults.duringMoves();
     }
 
     private void judge(Verdict verdict, Recorder recorder, Workload workload, Nemesis nemesis, int lost)

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param seed what fixes faults and requests
  * @param nodes how many nodes
  * @param replicas nodes per group; 0 for every node
+ * @param operator whether an operator changes the cluster during the faults
  * @param history where the history is written; null for the run's own directory, which stays if something is wrong
  * @param sabotage change one answer in the history behind the run's back, which it must notice
  * @param directory under which this run makes its directory
@@ -20,56 +21,68 @@ record ChaosOptions(
         long seed,
         int nodes,
         int replicas,
+        boolean operator,
         @Nullable Path history,
         boolean sabotage,
         Path directory) {
     static final String USAGE = """
-        usage: examples/chaos.sh [--seconds=N] [--seed=N] [--nodes=N] [--replicas=N] [--history=FILE]
+        usage: examples/chaos.sh [--seconds=N] [--seed=N] [--nodes=N] [--replicas=N] [--workload=NAME] [--history=FILE]
 
           --seconds=N      duration of fault injection    default: 120
           --seed=N         seed for faults and requests   default: 1
           --nodes=N        cluster size, 3 or 5           default: 3
           --replicas=N     nodes per group; adds moves    default: every node
-              --history=FILE   file for the client history    default: kept only on failure
+          --workload=NAME  faults, or operator on 5 nodes default: faults
+          --history=FILE   file for the client history    default: kept only on failure
         """;
 
     private static final int MOST_SECONDS = 86_400;
 
     /** Reads {@code --name=value}. @throws IllegalArgumentException in words */
     static ChaosOptions parse(List<String> arguments) {
-        ChaosOptions options = new ChaosOptions(120, 1, 3, 0, null, false, Path.of("examples", "target", "chaos"));
+        int seconds = 120;
+        long seed = 1;
+        int nodes = 0;
+        int replicas = 0;
+        boolean operator = false;
+        Path history = null;
+        boolean sabotage = false;
+        Path directory = Path.of("examples", "target", "chaos");
         for (String argument : arguments) {
             int equals = argument.indexOf('=');
             String name = equals < 0 ? argument : argument.substring(0, equals);
-            options = options.with(name, equals < 0 ? "" : argument.substring(equals + 1));
+            String value = equals < 0 ? "" : argument.substring(equals + 1);
+            switch (name) {
+                case "--seconds" -> seconds = (int) number(name, value, 1, MOST_SECONDS);
+                case "--seed" -> seed = number(name, value, 0, Long.MAX_VALUE);
+                case "--nodes" -> nodes = nodes(value);
+                case "--replicas" -> replicas = (int) number(name, value, 3, 3);
+                case "--workload" -> operator = isOperator(value);
+                case "--history" -> history = path(name, value);
+                case "--sabotage" -> sabotage = true;
+                case "--directory" -> directory = path(name, value);
+                default -> throw new IllegalArgumentException("unknown option \"" + name + "\"\n" + USAGE);
+            }
         }
-        return options;
+        if (operator && nodes == 3) {
+            throw new IllegalArgumentException("--workload=operator needs 5 nodes, not 3; omit --nodes");
+        }
+        return new ChaosOptions(
+                seconds,
+                seed,
+                operator ? 5 : Math.max(3, nodes),
+                operator ? 3 : replicas,
+                operator,
+                history,
+                sabotage,
+                directory);
     }
 
-    private ChaosOptions with(String name, String value) {
-        return switch (name) {
-            case "--seconds" ->
-                new ChaosOptions(
-                        (int) number(name, value, 1, MOST_SECONDS),
-                        seed,
-                        nodes,
-                        replicas,
-                        history,
-                        sabotage,
-                        directory);
-            case "--seed" ->
-                new ChaosOptions(
-                        seconds, number(name, value, 0, Long.MAX_VALUE), nodes, replicas, history, sabotage, directory);
-            case "--nodes" -> new ChaosOptions(seconds, seed, nodes(value), replicas, history, sabotage, directory);
-            case "--replicas" ->
-                new ChaosOptions(seconds, seed, nodes, (int) number(name, value, 3, 3), history, sabotage, directory);
-            case "--history" ->
-                new ChaosOptions(seconds, seed, nodes, replicas, path(name, value), sabotage, directory);
-            case "--sabotage" -> new ChaosOptions(seconds, seed, nodes, replicas, history, true, directory);
-            case "--directory" ->
-                new ChaosOptions(seconds, seed, nodes, replicas, history, sabotage, path(name, value));
-            default -> throw new IllegalArgumentException("unknown option \"" + name + "\"\n" + USAGE);
-        };
+    private static boolean isOperator(String workload) {
+        if (!workload.equals("faults") && !workload.equals("operator")) {
+            throw new IllegalArgumentException("--workload must be faults or operator, not \"" + workload + "\"");
+        }
+        return workload.equals("operator");
     }
 
     private static int nodes(String value) {

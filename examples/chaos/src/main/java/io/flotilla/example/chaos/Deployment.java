@@ -15,6 +15,7 @@ public final class Deployment {
     /** The number of Raft groups. */
     public static final int GROUPS = 3;
 
+    private static final int SEEDS = 3;
     private static final long READY_SECONDS = 90;
 
     private final Path directory;
@@ -24,22 +25,33 @@ public final class Deployment {
 
     private final SmallDisk disk;
     private final int replicas;
+    private final List<String> thriftAddresses = new ArrayList<>();
     private boolean closed;
 
     /** Takes ports and mounts the disk; no node runs yet. */
     Deployment(Path directory, int size) throws IOException {
-        this(directory, size, 0);
+        this(directory, size, 0, false);
     }
 
-    /** @param replicas nodes per group; 0 for every node */
-    Deployment(Path directory, int size, int replicas) throws IOException {
+    /**
+     * Takes ports and mounts the disk.
+     *
+     * @param replicas nodes per group; 0 for every node
+     * @param seeded whether nodes find each other through seeds, which lets one join with an empty directory. A node then has
+     *     one address, so all links to it are one proxy
+     */
+    Deployment(Path directory, int size, int replicas, boolean seeded) throws IOException {
         this.replicas = replicas;
         this.directory = directory;
         List<Integer> ports = RunDirectory.freePorts(2 * size + size * size);
         links = new Link[size][size];
         disk = new SmallDisk(directory.resolve("small-disk"));
         try {
-            connect(ports, size);
+            if (seeded) {
+                connectThroughSeeds(ports, size);
+            } else {
+                connect(ports, size);
+            }
         } catch (IOException e) {
             close(false);
             throw e;
@@ -62,6 +74,41 @@ public final class Deployment {
                     .unadvertised()
                     .with("--request.timeout=2s", "--replicas=" + replicas));
         }
+    }
+
+    private void connectThroughSeeds(List<Integer> ports, int size) throws IOException {
+        List<String> seeds = ports.subList(size, size + SEEDS).stream()
+                .map(port -> "127.0.0.1:" + port)
+                .toList();
+        for (int to = 0; to < size; to++) {
+            int proxy = ports.get(2 * size + to);
+            int thrift = ports.get(3 * size + to);
+            Link link = new Link("any", name(to), proxy, ports.get(to));
+            for (int from = 0; from < size; from++) {
+                if (from != to) {
+                    links[from][to] = link;
+                }
+            }
+            thriftAddresses.add("127.0.0.1:" + thrift);
+            nodes.add(NodeProcess.seeded(name(to), ports.get(size + to), proxy, directory, seeds)
+                    .with("--host.listen=127.0.0.1:" + ports.get(to), "--thrift.port=" + thrift, "--groups=" + GROUPS)
+                    .with("--request.timeout=2s", "--replicas=" + replicas));
+        }
+    }
+
+    /** The directory of the run. */
+    public Path directory() {
+        return directory;
+    }
+
+    /** The HTTP address of each node. */
+    public List<String> httpAddresses() {
+        return nodes.stream().map(node -> "127.0.0.1:" + node.httpPort()).toList();
+    }
+
+    /** The Thrift address of each node; empty if they serve none. */
+    List<String> thriftAddresses() {
+        return thriftAddresses;
     }
 
     /** Starts every node and waits until every group can be read on each. */

@@ -1,7 +1,6 @@
 package io.flotilla.example.chaos;
 
 import io.flotilla.example.chaos.fault.Fault;
-import io.flotilla.example.chaos.fault.Faults;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,13 +24,15 @@ final class Nemesis {
     private static final long MOST_PAUSE_MS = 2_000;
 
     private final Deployment deployment;
+    private final List<Fault> faults;
     private final Random random;
     private final Consumer<String> say;
     private final Map<String, Long> counts = new TreeMap<>();
     private final Map<String, String> refused = new TreeMap<>();
 
-    Nemesis(Deployment deployment, long seed, Consumer<String> say) {
+    Nemesis(Deployment deployment, List<Fault> faults, long seed, Consumer<String> say) {
         this.deployment = deployment;
+        this.faults = faults;
         this.random = new Random(seed);
         this.say = say;
     }
@@ -46,7 +47,7 @@ final class Nemesis {
         List<Fault> round = new ArrayList<>();
         while (System.nanoTime() - untilNs < 0) {
             if (round.isEmpty()) {
-                round.addAll(deployment.replicas() == 0 ? Faults.all() : Faults.duringMoves());
+                round.addAll(faults);
                 Collections.shuffle(round, random);
             }
             Fault fault = round.remove(0);

@@ -17,6 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 final class Workload {
     private static final int KEYS = 5;
     private static final int CLIENTS = 10;
+    private static final int BATCH_CLIENTS = 2;
+    private static final int FIRST_BATCH_PROCESS = 100;
     private static final int ONCE_PERCENT = 3;
     private static final int WRITE_PERCENT = 40;
     private static final int DELETE_PERCENT = 7;
@@ -42,6 +44,12 @@ final class Workload {
         for (int i = 0; i < CLIENTS; i++) {
             int client = i;
             Thread thread = new Thread(() -> run(client, new Random(seed + client)), "client-" + client);
+            thread.setDaemon(true);
+            threads.add(thread);
+        }
+        for (int i = 0; i < (deployment.thriftAddresses().isEmpty() ? 0 : BATCH_CLIENTS); i++) {
+            int process = FIRST_BATCH_PROCESS + KEYS * i;
+            Thread thread = new Thread(() -> runBatches(process, new Random(seed + process)), "client-" + process);
             thread.setDaemon(true);
             threads.add(thread);
         }
@@ -112,9 +120,30 @@ final class Workload {
                 String value = "c" + number + "-" + written++;
                 boolean once = random.nextInt(100) < ONCE_PERCENT;
                 boolean good = once ? writeOnce(client, node, "once-" + value) : any(client, node, value, random);
-                LockSupport.parkNanos((long) ((good ? PAUSE_NS : BACK_OFF_NS) * 2 * random.nextDouble()));
+                pause(good, random);
             }
         }
+    }
+
+    /** Each batch has one to three different keys. */
+    private void runBatches(int firstProcess, Random random) {
+        int written = 0;
+        try (BatchClient client = new BatchClient(firstProcess, deployment, recorder)) {
+            while (!stopped) {
+                List<BatchClient.Step> steps = new ArrayList<>();
+                int firstKey = random.nextInt(KEYS);
+                for (int i = random.nextInt(3); i >= 0; i--) {
+                    Function function = draw(random);
+                    String value = function == Function.WRITE ? "c" + firstProcess + "-" + written++ : null;
+                    steps.add(new BatchClient.Step(function, key((firstKey + i) % KEYS), value));
+                }
+                pause(client.run(steps), random);
+            }
+        }
+    }
+
+    private static void pause(boolean succeeded, Random random) {
+        LockSupport.parkNanos((long) ((succeeded ? PAUSE_NS : BACK_OFF_NS) * 2 * random.nextDouble()));
     }
 
     private boolean writeOnce(Client client, int node, String key) {

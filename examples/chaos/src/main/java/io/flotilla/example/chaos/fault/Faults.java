@@ -17,6 +17,15 @@ public final class Faults {
         return faults;
     }
 
+    /** The faults that work where all nodes reach a node through one proxy. */
+    public static List<Fault> forSharedLinks(boolean mayStopNodes) {
+        List<Fault> faults = new ArrayList<>(List.of(new Slow(), new Reset(), new Unreachable()));
+        if (mayStopNodes) {
+            faults.addAll(List.of(new Kill(), new Pause()));
+        }
+        return faults;
+    }
+
     /** One of each kind, each begun while groups are moving. */
     public static List<Fault> duringMoves() {
         return all().stream().<Fault>map(DuringMoves::new).toList();

@@ -81,7 +81,7 @@ public final class NodeProcess {
     }
 
     /** A node that finds its cluster through seeds, given as HTTP addresses; nothing runs yet. */
-    static NodeProcess seeded(String id, int httpPort, int raftPort, Path directory, List<String> seeds) {
+    public static NodeProcess seeded(String id, int httpPort, int raftPort, Path directory, List<String> seeds) {
         return new NodeProcess(id, httpPort, raftPort, directory)
                 .with(
                         "--host.address=127.0.0.1:" + raftPort,

@@ -75,7 +75,7 @@ class SmallHeapTest {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
         NodeClient.Reply reply = call.send();
         while (reply.status() != 200) {
-assertThat(reply.status()).as(reply.text()).isGreaterThanOrEqualTo(429);
+            assertThat(reply.status()).as(reply.text()).isGreaterThanOrEqualTo(429);
             assertThat(System.nanoTime() - deadlineNs).as(reply.text()).isNegative();
             reply = call.send();
         }
