@@ -220,10 +220,11 @@ public final class RaftNode {
         raft.log().memory().shrink();
     }
 
-    /** The bytes of entries in memory. A leader's unapplied entries do not count, because they count as proposals. */
+    /** The bytes of entries in memory. Unapplied ones count only on a follower: a leader's count as proposals. */
     public long heldBytes() {
         InMemoryLog memory = raft.log().memory();
-        return role() == RoleKind.LEADER ? memory.bytes() - memory.neededBytes() : memory.bytes();
+        boolean follows = leaderId() != 0 && role() != RoleKind.LEADER;
+        return follows ? memory.bytes() : memory.bytes() - memory.neededBytes();
     }
 
     /** The lowest index in memory; {@code lastIndex() + 1} if there is none. */

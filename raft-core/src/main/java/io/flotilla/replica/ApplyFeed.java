@@ -69,9 +69,9 @@ final class ApplyFeed {
         return applied;
     }
 
-    /** The bytes of the blocks that are here and no longer in the log's memory. */
+    /** The bytes of the blocks that wait here or for a thread, and are no longer in the log's memory. */
     long heldBytes() {
-        long bytes = busy && applied + 1 < raft.firstIndexInMemory() ? taskBytes : 0;
+        long bytes = busy && applied + 1 < raft.firstIndexInMemory() && !task().started ? taskBytes : 0;
         for (int i = 0; i < fromStore.size(); i++) {
             bytes += fromStore.get(i).length();
         }
@@ -147,6 +147,11 @@ final class ApplyFeed {
             reused = new ApplyTask(replica, machine, services.completions(), services.metrics());
         }
         return reused;
+    }
+
+    /** Nothing will be applied any more. */
+    void discard() {
+        fromStore = List.of();
     }
 
     void shrink() {

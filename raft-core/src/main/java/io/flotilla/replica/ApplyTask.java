@@ -42,7 +42,11 @@ public final class ApplyTask implements ReplicaMachine.Results {
     private @Nullable String syncProblem;
 
     private @Nullable Throwable failure;
+    /** Whether a thread has begun to run it. */
+    volatile boolean started;
+
     private int batchAt;
+    private int awaitedAt;
     /** Completions for the callers' executor. */
     private List<Runnable> completed = List.of();
 
@@ -70,7 +74,9 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     /** Does the work, on an apply thread, or on the step worker's when it does not block; runs user code. */
     public void run() {
+        started = true;
         batchAt = 0;
+        awaitedAt = 0;
         try {
             if (syncOnly) {
                 sync();
@@ -127,12 +133,13 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     @Override
     public boolean isAwaited(long index) {
-        for (ProposalBatch batch : batches) {
-            if (batch.firstIndex() <= index && index <= batch.lastIndex()) {
-                return true;
-            }
+        while (awaitedAt < batches.size() && batches.get(awaitedAt).lastIndex() < index) {
+            awaitedAt++;
         }
-        return false;
+        ProposalBatch batch = awaitedAt < batches.size() ? batches.get(awaitedAt) : null;
+        return batch != null
+                && batch.firstIndex() <= index
+                && !batch.proposal((int) (index - batch.firstIndex())).isDone();
     }
 
     @Override
@@ -184,6 +191,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         blocks.clear();
         batches.clear();
         lookups.clear();
+        started = false;
         syncOnly = false;
         syncProblem = null;
         checkpoint = null;

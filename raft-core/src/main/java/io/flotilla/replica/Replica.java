@@ -472,6 +472,8 @@ public final class Replica extends Scheduled {
         }
         failure = reason;
         status.publishFailure(reason);
+        raft.evictEntries();
+        feed.discard();
         requests().failAll(reason, cause);
         handle.machine().stopSaving();
         snapshots.failAll(new FlotillaException.Unavailable(Outcome.UNKNOWN, key + " is disabled: " + reason, cause));

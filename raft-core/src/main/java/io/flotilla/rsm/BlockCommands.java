@@ -27,6 +27,9 @@ final class BlockCommands implements CommandBatch, Command {
     /** Above this many bytes of result data, the oldest that no caller waits for is dropped. */
     private static final long MAX_DATA_BYTES = SessionResults.MAX_BYTES / 2;
 
+    /** Data up to this size is never dropped. */
+    private static final int SMALL_DATA_BYTES = 256;
+
     private final EntryCursor cursor = new EntryCursor();
     private List<EntryBlock> blocks = List.of();
     private int nextBlock;
@@ -196,7 +199,9 @@ final class BlockCommands implements CommandBatch, Command {
             byte[] bytes = all[examined];
             if (bytes != null) {
                 dataBytes -= bytes.length;
-                all[examined] = results != null && results.isAwaited(low + examined) ? bytes : DROPPED;
+                boolean keep =
+                        bytes.length <= SMALL_DATA_BYTES || (results != null && results.isAwaited(low + examined));
+                all[examined] = keep ? bytes : DROPPED;
             }
         }
     }

@@ -32,7 +32,7 @@ public final class ReplicaMachine {
     public interface Results {
         void onResult(long index, long value, byte @Nullable [] data);
 
-        /** Whether a caller waits for the result at {@code index}. If not, {@link #onResult} may get other data. */
+        /** Whether a caller waits for the result at {@code index}. If not, {@link #onResult} may get other data. Called in index order. */
         default boolean isAwaited(long index) {
             return true;
         }

@@ -26,6 +26,7 @@ final class SessionFilter {
 
     private long low;
     private long high;
+    private boolean sessionsMayHaveEnded;
 
     SessionFilter(SessionTable table, MemoryBudget memory) {
         this.table = table;
@@ -72,6 +73,10 @@ final class SessionFilter {
             }
         }
         cursor.release();
+        if (sessionsMayHaveEnded) {
+            sessionsMayHaveEnded = false;
+            cache.releaseUnneeded();
+        }
     }
 
     private void finishEntry(EntryBlock block, BlockCommands commands, ReplicaMachine.@Nullable Results results) {
@@ -86,6 +91,7 @@ final class SessionFilter {
                     commands.value(index),
                     commands.data(index));
         }
+        sessionsMayHaveEnded |= verdict != null && verdict != Verdict.RUN;
         if (results == null) {
             return;
         }

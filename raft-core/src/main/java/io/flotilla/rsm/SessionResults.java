@@ -101,6 +101,14 @@ final class SessionResults {
         }
     }
 
+    /** Returns the host's memory for results that no session needs any more. */
+    void releaseUnneeded() {
+        if (chargedBytes > 0) {
+            sweep();
+            charge(dataBytes);
+        }
+    }
+
     /** Called before the replica sleeps. Sleeping replicas keep at most half of the host's memory from the others. */
     void shrink() {
         if (chargedBytes > 0 && memory.lentBytes() > memory.limitBytes() / 2) {

@@ -251,13 +251,17 @@ public final class ActiveReplicas {
             Replica replica = touched.get(i);
             guarded(replica, replica, (r, same, now) -> r.act(now));
             admission.onActed(replica);
-            if (replica.sleep().isAwake()) {
-                memory.onActed(replica, replicas.size());
-            }
+            countMemory(replica);
             reschedule(replica);
         }
         touched.clear();
         memory.publish();
+    }
+
+    void countMemory(Replica replica) {
+        if (replica.sleep().isAwake()) {
+            memory.update(replica, replicas.size());
+        }
     }
 
     /** Adapts the timer and the heartbeats of a replica to its state. One that is suspended does that when it wakes. */

@@ -5,6 +5,7 @@ import io.flotilla.model.Message;
 import io.flotilla.replica.Replica;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds the heap that log entries take on one step worker, apart from a leader's proposals, which have their own limit.
@@ -13,6 +14,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Above half of the limit, a replica that holds more than its share evicts what the log store has. Above the limit, it
  * ignores new entries as if the network had lost them, and reads from the log store wait. Neither affects safety. Both
  * let one request through per {@link #PROGRESS_NS}, so that memory which is never freed stops no group.
+ *
+ * <p>What a fault of one group holds is not counted, so that it does not slow the others: the entries of a replica without
+ * a leader, and those that its state machine is applying.
  */
 public final class LogMemory {
     private static final long PROGRESS_NS = 100_000_000L;
@@ -29,7 +33,11 @@ public final class LogMemory {
     private final AtomicLong readBytes = new AtomicLong();
 
     private long deliveredBytes;
+    /** The last message that was accepted above the limit: its time, its replica and its last index. */
     private long acceptedNs;
+
+    private @Nullable Replica accepted;
+    private long acceptedIndex;
     /** Owned by the log reader. */
     private long readNs;
 
@@ -43,8 +51,8 @@ public final class LogMemory {
         return heldBytes;
     }
 
-    /** Counts what a replica holds after it has acted. */
-    void onActed(Replica replica, int awake) {
+    /** Counts what a replica holds after it has acted, and at its maintenance. */
+    void update(Replica replica, int awake) {
         count(replica, replica.heldBytes());
         if (heldBytes > limitBytes / 2 && replica.countedBytes > share(awake)) {
             replica.raft().evictEntries();
@@ -54,6 +62,7 @@ public final class LogMemory {
 
     /** The replica is suspended or gone. */
     void onInactive(Replica replica) {
+        accepted = replica.equals(accepted) ? null : accepted;
         count(replica, 0);
     }
 
@@ -74,11 +83,22 @@ public final class LogMemory {
                 || replica.countedBytes + bytesOf(append.blocks()) <= share(awake)) {
             return true;
         }
-        if (nowNs - acceptedNs < PROGRESS_NS) {
+        if (nowNs - acceptedNs < PROGRESS_NS || isWaitingForTheStore()) {
             return false;
         }
         acceptedNs = nowNs;
+        accepted = replica;
+        acceptedIndex = append.blocks().get(append.blocks().size() - 1).lastIndex();
         return true;
+    }
+
+    /** While the last exception is not durable, another would only add to the memory. */
+    private boolean isWaitingForTheStore() {
+        Replica last = accepted;
+        return last != null
+                && last.isActive()
+                && last.raft().durableIndex()
+                        < Math.min(acceptedIndex, last.raft().lastIndex());
     }
 
     /** Whether a read for this step worker may start now. Called by the log reader. */

@@ -180,6 +180,7 @@ final class ReplicaTimers {
             groups.input(replica, TICK);
         }
         if (isRunning(replica) && replica.maintenanceDueNs <= nowNs) {
+            groups.countMemory(replica);
             long notBeforeNs = timers.toClockNs(worker.maintain(replica));
             if (isRunning(replica)) { // it may have fallen asleep
                 replica.maintenanceDueNs = notBeforeNs > nowNs ? notBeforeNs : nextMaintenanceNs(replica, nowNs);
