@@ -62,6 +62,7 @@ public final class SnapshotSaves {
     /** Takes a thread for the replica; false if none is free, and then the replica acts again when one may be. */
     public boolean takeThread(Replica replica) {
         if (saveThreads.take()) {
+            replica.setListed(WorkList.SNAPSHOT, false);
             return true;
         }
         if (replica.setListed(WorkList.SNAPSHOT, true)) {
@@ -159,8 +160,8 @@ public final class SnapshotSaves {
     public void onRoom() {
         deleteNext();
         for (Replica replica = waiting.poll(); replica != null; replica = waiting.poll()) {
-            replica.setListed(WorkList.SNAPSHOT, false);
-            if (groups.isHere(replica) && replica.failure() == null) {
+            // One that has found a thread by itself would start no save, and the others would wait for the next period.
+            if (replica.setListed(WorkList.SNAPSHOT, false) && groups.isHere(replica) && replica.failure() == null) {
                 groups.touch(replica);
                 if (!replica.isBusy()) {
                     return;
