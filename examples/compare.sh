@@ -151,6 +151,8 @@ run_dragonboat() {
   local store=$1
   shift
   local settings=(--workers 4 --shards 4 --driver ring --store "$store" --logdb default --warmup "$native_warmup")
+  # The same timeouts with a tenth of the ticks, which otherwise take all the CPU.
+  [ "$2" -lt 500 ] || settings+=(--rtt 50 --election 20 --heartbeat 2)
   [ "$1" != idle ] || settings=(--workers 4 --shards 4 --store "$store" --logdb tiny --rtt 50 --election 20 --heartbeat 2 --warmup "$idle_warmup")
   (cd "$peers" && ./dragonboat.sh --mode "$1" --groups "$2" --payload "$3" --window "$4" --seconds "$seconds" "${settings[@]}")
 }

@@ -232,6 +232,26 @@ class BusyGroupsTest {
         assertThat(left.join()).isEmpty();
     }
 
+    /** The leader commits nothing for almost five seconds, and what its follower sends reaches it later and later. */
+    @Test
+    void followerThatWaitsForTheCommitOfAnOverloadedLeaderStartsNoElection() {
+        ManyGroups groups = new ManyGroups(30, PRODUCTION);
+        NodeHost leader = groups.stage.host("h1");
+        groups.ids().forEach(group -> groups.until(leader.removeMember(group, "h3", TIMEOUT)::isDone, 11_000));
+        groups.until(groups.stage.host("h2").drain(TIMEOUT)::isDone, 11_000);
+        groups.stage.runFor(1_500);
+        long campaigns = groups.counter("campaigns");
+
+        groups.stage.hangStore("h1", true);
+        groups.ids().forEach(group -> keepWriting(leader, group));
+        for (int delayMs = 0; delayMs < 2_475; delayMs += 25) {
+            groups.stage.setDelay("h2", "h1", delayMs);
+            groups.stage.runFor(50);
+        }
+
+        assertThat(groups.counter("campaigns")).isEqualTo(campaigns);
+    }
+
     @Test
     void busyGroupsShareABoundOnTheirLogs() {
         ManyGroups groups = new ManyGroups(10, limits(256, 1024, 4_000));

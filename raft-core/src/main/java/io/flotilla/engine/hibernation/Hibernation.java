@@ -105,7 +105,7 @@ public final class Hibernation implements SleepPolicy {
             trySleep(replica);
         } else if (replica.raft().commitIndex() < replica.raft().lastIndex()
                 && timers.protocolNowNs() - support.leaderHeardNs() >= IDLE_TIMEOUTS * replica.electionTimeoutNs()) {
-            agreements.stopRelying(replica, timers.protocolNowNs()); // the commit index may have been lost
+            agreements.askForHeartbeats(replica); // the commit index may have been lost
         } else if (hasRested(replica)) {
             groups.act();
             if (isSettled(replica) && allHostsHibernate(replica)) {

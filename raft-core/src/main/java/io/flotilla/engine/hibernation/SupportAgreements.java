@@ -34,7 +34,7 @@ import java.util.List;
  *   <li>Lost messages must be repeated. A member that is not supporting, or not being streamed to, gets heartbeat rounds,
  *       and paced rounds are first in, first out. A supporting member that owes an answer is watched by {@link
  *       LossDetector}. One that owes none has the whole log; if it still lacks the commit index after three election
- *       timeouts, it withdraws.
+ *       timeouts, it asks for heartbeats until it has it.
  * </ol>
  *
  * <p>If only one side believes in the agreement, the other one makes itself heard: the leader by heartbeats and a new offer,
@@ -186,6 +186,11 @@ final class SupportAgreements {
                 groups.reschedule(follower);
             }
         }
+    }
+
+    /** The follower keeps relying on pulses, because an overloaded leader may take over an election timeout to answer. */
+    void askForHeartbeats(Replica follower) {
+        send(follower, follower.sleep().agreedWith, Step.WITHDRAW);
     }
 
     /** A leader's member on that host needs heartbeats. Does nothing on other replicas. */
