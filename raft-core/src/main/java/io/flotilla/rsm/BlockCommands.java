@@ -194,7 +194,7 @@ final class BlockCommands implements CommandBatch, Command {
     }
 
     /** The newest results stay, for the cache of the sessions. */
-    private void dropUnwanted(byte @Nullable [][] all, int newest) {
+    private void dropUnwanted(byte[] @Nullable [] all, int newest) {
         for (; dataBytes > MAX_DATA_BYTES && examined < newest; examined++) {
             byte[] bytes = all[examined];
             if (bytes != null) {
