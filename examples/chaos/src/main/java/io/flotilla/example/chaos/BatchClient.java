@@ -72,12 +72,12 @@ final class BatchClient implements AutoCloseable {
     }
 
     private CompletableFuture<OpReply> call(Step step) {
-        Op op = op(step);
-        return switch (op.getKind()) {
-            case GET -> client.get(step.key, true).thenApply(found -> new OpReply().setValue(found.getValue()));
-            case PUT -> client.put(step.key, op.getValue()).thenApply(revision -> new OpReply());
-            case REMOVE -> client.remove(step.key).thenApply(none -> new OpReply());
-        };
+        if (step.value != null) {
+            return client.put(step.key, step.value.getBytes(UTF_8)).thenApply(revision -> new OpReply());
+        }
+        return step.function == Function.READ
+                ? client.get(step.key, true).thenApply(found -> new OpReply().setValue(found.getValue()))
+                : client.remove(step.key).thenApply(none -> new OpReply());
     }
 
     private static Op op(Step step) {
