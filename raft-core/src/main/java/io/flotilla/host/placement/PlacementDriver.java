@@ -130,7 +130,10 @@ final class PlacementDriver implements EngineAgent {
         placement.publishProblems(obstacles.describe(config, view, planned, nowNs));
         replaceBlockedLeaders(config, view);
         start(moves, planned, config, view);
-        dropEmptyHosts(config, view);
+        // A view from before a host began to leave may lack a group that was created on it since.
+        if (config.version() == plannedVersion) {
+            dropEmptyHosts(config, view);
+        }
         roundAtNs = inFlight.isEmpty()
                 ? nowNs + IDLE_NS + IDLE_NS_PER_GROUP * view.groups().size()
                 : nowNs;
