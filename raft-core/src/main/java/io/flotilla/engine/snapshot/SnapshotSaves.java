@@ -160,7 +160,7 @@ public final class SnapshotSaves {
     public void onRoom() {
         deleteNext();
         for (Replica replica = waiting.poll(); replica != null; replica = waiting.poll()) {
-            // One that has found a thread by itself would start no save, and the others would wait for the next period.
+            // Skip a replica that has taken a thread since it was queued, or the rest would wait for the next period.
             if (replica.setListed(WorkList.SNAPSHOT, false) && groups.isHere(replica) && replica.failure() == null) {
                 groups.touch(replica);
                 if (!replica.isBusy()) {

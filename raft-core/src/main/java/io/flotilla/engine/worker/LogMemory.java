@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * ignores new entries as if the network had lost them, and reads from the log store wait. Neither affects safety. Both
  * let one request through per {@link #PROGRESS_NS}, so that memory which is never freed stops no group.
  *
- * <p>What a fault of one group holds is not counted, so that it does not slow the others: the entries of a replica without
- * a leader, and those that its state machine is applying.
+ * <p>Two kinds of entries are not counted, so that one faulty group does not slow the others: the unapplied entries of a
+ * replica without a leader, and those that a state machine is applying.
  */
 public final class LogMemory {
     private static final long PROGRESS_NS = 100_000_000L;
@@ -92,7 +92,7 @@ public final class LogMemory {
         return true;
     }
 
-    /** While the last exception is not durable, another would only add to the memory. */
+    /** Whether the last message that was accepted above the limit is not durable yet. Another would only use more memory. */
     private boolean isWaitingForTheStore() {
         Replica last = accepted;
         return last != null
