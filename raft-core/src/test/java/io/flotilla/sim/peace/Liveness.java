@@ -265,11 +265,19 @@ public final class Liveness {
         GroupFacts facts = world.facts().group(group);
         for (SimHost host : core) {
             long replica = host.replicaOf(group);
-            if (replica != 0 && applied(host, facts) < facts.committedCommand()) {
+            if (replica == 0 ? awaitsInvitation(host, group) : applied(host, facts) < facts.committedCommand()) {
                 return false;
             }
         }
         return true;
+    }
+
+    /** A returning host may learn of its replica's removal while the group already lists a new replica on it. */
+    private boolean awaitsInvitation(SimHost host, long group) {
+        SimHost leader = world.shape().changesMembers() ? leaderOf(group) : null;
+        return leader != null
+                && nodeOf(leader).info(group).membership().members().values().stream()
+                        .anyMatch(member -> member.hostId().equals(host.toString()));
     }
 
     /** A witness has no state machine to observe, so its host is asked. */
