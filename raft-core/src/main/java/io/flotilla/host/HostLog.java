@@ -27,6 +27,11 @@ public final class HostLog implements HostListener {
     /** The longest that a new replica may wait for its turn without a warning. */
     private static final long START_NS = TimeUnit.SECONDS.toNanos(60);
 
+    /** A start may pause, and take, this much longer for each replica that waits. */
+    private static final long PAUSE_PER_REPLICA_NS = TimeUnit.MICROSECONDS.toNanos(200);
+
+    private static final long START_PER_REPLICA_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
     private static final int NAMED = 5;
 
     private final String hostId;
@@ -126,6 +131,8 @@ public final class HostLog implements HostListener {
 
     private void writePauses(long nowNs, Map<Long, ReplicaStatus> groups) {
         SortedSet<Long> waiting = new TreeSet<>();
+        boolean paused = nowNs - startedNs >= PATIENCE_NS + unserved.size() * PAUSE_PER_REPLICA_NS;
+        long startNs = START_NS + groups.size() * START_PER_REPLICA_NS;
         for (Iterator<Map.Entry<Long, Long>> it = unserved.entrySet().iterator(); it.hasNext(); ) {
             Map.Entry<Long, Long> oldest = it.next();
             if (nowNs - oldest.getValue() < PATIENCE_NS) {
@@ -133,8 +140,7 @@ public final class HostLog implements HostListener {
             }
             // The first elections of many groups are paced. That is no problem as long as they progress.
             if (served.contains(oldest.getKey())
-                    || nowNs - startedNs >= PATIENCE_NS
-                    || nowNs - oldest.getValue() >= START_NS) {
+ || paused || nowNs - oldest.getValue() >= startNs) {
                 waiting.add(oldest.getKey());
                 it.remove();
             }

@@ -65,6 +65,9 @@ final class Progress {
     /** Heartbeats without a response. Counted, because the answer to one says nothing about the commit index in the next. */
     private short heartbeatsPending;
 
+    /** Heartbeat rounds since it was last heard. */
+    private byte unansweredRounds;
+
     /** Highest ReadIndex round that it was asked for. */
     private long readAsked;
 
@@ -112,6 +115,7 @@ final class Progress {
         heardAtNs = nowNs;
         answered = true;
         hasAnswered = true;
+        unansweredRounds = 0;
         if (liveness == Liveness.SILENT) {
             heartbeatsPending = 0;
             liveness = Liveness.HEARTBEATS;
@@ -186,6 +190,10 @@ final class Progress {
     /** Whether only heartbeat rounds can bring it back to normal replication. */
     boolean needsRounds() {
         return liveness != Liveness.PULSES || state == State.PROBE || state == State.SNAPSHOT || restoring;
+    }
+
+    int unansweredRounds() {
+        return unansweredRounds;
     }
 
     void onHeartbeatSent(long readSequence) {
@@ -337,6 +345,7 @@ final class Progress {
      */
     void beginRound() {
         mayResume = true;
+        unansweredRounds = (byte) Math.min(Byte.MAX_VALUE, unansweredRounds + 1);
         if (state != State.REPLICATE || inflights.isEmpty() || progressed || !answered) {
             idleRounds = 0;
         } else if (++idleRounds == 2) {

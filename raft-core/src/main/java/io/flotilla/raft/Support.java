@@ -111,6 +111,13 @@ public final class Support {
                 : progress.unansweredSinceNs(raft.log().lastIndex());
     }
 
+    /** How many heartbeat rounds in a row none of their recipients has answered; 0 on other replicas. */
+    public int unansweredRounds() {
+        return raft.role() instanceof Leader leader
+                ? Supporters.unansweredRounds(leader.replication(), !leader.hasNothingPending())
+                : 0;
+    }
+
     private @Nullable Progress progress(long member) {
         return raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
     }

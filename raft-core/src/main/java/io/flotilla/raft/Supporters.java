@@ -33,6 +33,17 @@ final class Supporters {
         return needed;
     }
 
+    /** The fewest rounds that any recipient of the next one has left unanswered; 0 if it has no recipient. */
+    static int unansweredRounds(Replication replication, boolean toAll) {
+        int fewest = Integer.MAX_VALUE;
+        for (Progress progress : replication.progresses()) {
+            if (progress != null && (toAll || progress.needsRounds())) {
+                fewest = Math.min(fewest, progress.unansweredRounds());
+            }
+        }
+        return fewest == Integer.MAX_VALUE ? 0 : fewest;
+    }
+
     /** Call before the log grows. */
     static void creditPulses(Replication replication, long lastIndex, long nowNs) {
         for (Progress progress : replication.progresses()) {

@@ -94,6 +94,11 @@ public final class Hibernation implements SleepPolicy {
         trySleep(leader);
     }
 
+    @Override
+    public boolean allMaySupport(Replica leader) {
+        return agreements.isPossibleWithAll(leader);
+    }
+
     /** Lets a replica without heartbeats sleep if it is idle. Returns the protocol time of the next call that it needs. */
     public long maintain(Replica replica) {
         Support support = replica.raft().support();
@@ -450,7 +455,7 @@ public final class Hibernation implements SleepPolicy {
         if (!storeStalled) {
             pulses.sendPulses(timers.nowNs(), timers.heartbeatPeriodNs());
         }
-        for (Lapse lapse : pulses.expire(timers.protocolNowNs())) {
+        for (Lapse lapse : pulses.expire(timers.protocolNowNs() - timers.backlogNs())) {
             doubt(lapse);
             electWithout(lapse.host());
         }

@@ -20,10 +20,15 @@ import java.util.TreeMap;
  * for all groups together. The echo passes through the same queues as entries, and its reply waits for the log store as
  * acknowledgements do. So a message that is unanswered when a later echo has returned was lost. If no echo returns for an
  * election timeout, the host counts as unresponsive. In both cases the leader ends the support and repairs with heartbeats.
+ *
+ * <p>A host whose latest echo was slow gets longer, because the replies from behind a long queue come in bursts.
  */
 public final class LossDetector {
     /** Bounds the replies that wait for a stalled log store. */
     private static final int MAX_WAITING_REPLIES = 1024;
+
+    /** A slow host gets at most this many more election timeouts. */
+    private static final int MAX_EXTRA_TIMEOUTS = 3;
 
     /** A member that has owed an answer since {@code unansweredNs}, and was suspected at {@code suspectedNs}. */
     private record Suspect(Replica leader, long member, long unansweredNs, long suspectedNs) {}
@@ -32,13 +37,14 @@ public final class LossDetector {
         final ArrayDeque<Suspect> suspects = new ArrayDeque<>();
         /** When an echo last returned. */
         long repliedNs = Long.MIN_VALUE;
+        /** How long that echo took. */
+        long roundTripNs;
     }
 
     private final ActiveReplicas groups;
     private final Timers timers;
     private final Outbound outbound;
     private final PendingWrites writes;
-    /** The hosts that have suspects. */
     private final Map<String, Peer> peers = new TreeMap<>();
 
     private int waitingReplies;
@@ -51,7 +57,12 @@ public final class LossDetector {
     }
 
     boolean hasSuspects() {
-        return !peers.isEmpty();
+        for (Peer peer : peers.values()) {
+            if (!peer.suspects.isEmpty()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Suspects the member that has owed the leader an answer for longest. */
@@ -79,12 +90,13 @@ public final class LossDetector {
                 outbound.send(host, new Echo(nowNs, groupId, false));
             }
         });
-        peers.values().removeIf(peer -> peer.suspects.isEmpty());
     }
 
-    private static boolean isSettled(Suspect suspect, Peer peer, long nowNs) {
-        long waitingSinceNs = Math.max(suspect.unansweredNs, peer.repliedNs);
-        return !isUnanswered(suspect) || nowNs - waitingSinceNs >= suspect.leader.electionTimeoutNs();
+    private boolean isSettled(Suspect suspect, Peer peer, long nowNs) {
+        long timeoutNs = suspect.leader.electionTimeoutNs();
+        long extraNs = Math.min(2 * peer.roundTripNs, MAX_EXTRA_TIMEOUTS * timeoutNs);
+        long waitingSinceNs = Math.max(suspect.unansweredNs, peer.repliedNs + extraNs);
+        return !isUnanswered(suspect) || nowNs - timers.backlogNs() - waitingSinceNs >= timeoutNs;
     }
 
     private static boolean isUnanswered(Suspect suspect) {
@@ -99,6 +111,7 @@ public final class LossDetector {
             reply(echo, host);
         } else if (peer != null && echo.requestId() <= timers.protocolNowNs()) {
             peer.repliedNs = timers.protocolNowNs();
+            peer.roundTripNs = Math.max(0, peer.repliedNs - echo.requestId());
             while (!peer.suspects.isEmpty() && peer.suspects.element().suspectedNs <= echo.requestId()) {
                 resolve(peer.suspects.remove());
             }

@@ -1,5 +1,6 @@
 package io.flotilla.engine.hibernation;
 
+import io.flotilla.model.Member;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostMessage.Support.Step;
@@ -69,6 +70,15 @@ final class SupportAgreements {
     /** Whether replicas on that host may use support. True for a host that has never connected. */
     boolean isPossibleWith(String host) {
         return enabled && !peers.lacksFeature(host, Handshake.SUPPORT);
+    }
+
+    boolean isPossibleWithAll(Replica replica) {
+        for (Member member : replica.raft().membership().members().values()) {
+            if (!isPossibleWith(member.hostId())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     // ---- making them ------------------------------------------------------------------------------------------------

@@ -1,5 +1,6 @@
 package io.flotilla.engine.lifecycle;
 
+import io.flotilla.raft.RoleKind;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
@@ -28,9 +29,16 @@ public final class RemovalProbe {
         boolean leaderless = replica.raft().leaderId() == 0;
         boolean changed = replica.setListed(WorkList.LEADERLESS, leaderless);
         // A replica that takes turns with others in the election pacer is seldom awake at two checks in a row.
-        if (leaderless && (!changed || replica.sleep().triedElection)) {
+        if (leaderless && (replica.sleep().triedElection || (!changed && !awaitsFirstElection(replica)))) {
             ask(replica);
         }
+    }
+
+    /** After a start of many groups, questions from all of them would delay their elections. */
+    private boolean awaitsFirstElection(Replica replica) {
+        return groups.areManyAwake()
+                && replica.raft().role() == RoleKind.FOLLOWER
+                && replica.raft().nextDeadlineNs() != Long.MAX_VALUE;
     }
 
     private void ask(Replica replica) {

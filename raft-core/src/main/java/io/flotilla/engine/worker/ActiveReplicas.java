@@ -174,12 +174,17 @@ public final class ActiveReplicas {
 
     /** The number of status periods between two maintenance calls for a replica. */
     int maintenancePeriods() {
-        return replicas.size() > manyAwake ? Timers.COMPACTION_PERIODS : 1;
+        return areManyAwake() ? Timers.COMPACTION_PERIODS : 1;
     }
 
     /** Whether a maintenance call that happens now includes compaction. */
     public boolean isCompactionDue() {
-        return replicas.size() > manyAwake || timers.isCompactionPeriod();
+        return areManyAwake() || timers.isCompactionPeriod();
+    }
+
+    /** Whether so many replicas are awake that periodic work on each one is a burden. */
+    public boolean areManyAwake() {
+        return replicas.size() > manyAwake;
     }
 
     /** The awake replica at {@code place}. */

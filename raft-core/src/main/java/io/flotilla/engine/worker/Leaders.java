@@ -26,6 +26,9 @@ public final class Leaders {
     /** So long, and two election timeouts, a store may be silent until its leaders have had their chance to hand over. */
     private static final long RESIGN_NS = 7_000_000_000L;
 
+    /** One lost message must not cost a leader its regular heartbeats. */
+    private static final int UNPACED_ROUNDS = 2;
+
     private final ActiveReplicas groups;
     private final Timers timers;
     private final int pacedRounds;
@@ -33,6 +36,9 @@ public final class Leaders {
     // Leaders that no longer need these heartbeats are dropped when their turn comes.
     private final ArrayDeque<Replica> regular = new ArrayDeque<>();
     private final ArrayDeque<Replica> paced = new ArrayDeque<>();
+
+    /** The leaders that get a regular round in this interval. They queue again behind those that get none. */
+    private final List<Replica> served = new ArrayList<>();
 
     /** Busy leaders send heartbeats only as often as idle ones. */
     private boolean sendsFewer;
@@ -65,26 +71,58 @@ public final class Leaders {
     void beat() {
         // Many leaders that need heartbeats mean a mass election or many older hosts. More heartbeats would only queue.
         sendsFewer = regular.size() > pacedRounds;
-        beat(regular, WorkList.REGULAR_HEARTBEATS, Heartbeats.REGULAR, Integer.MAX_VALUE);
-        beat(paced, WorkList.PACED_HEARTBEATS, Heartbeats.PACED, pacedRounds);
+        beatRegular();
+        beatPaced();
     }
 
-    private void beat(ArrayDeque<Replica> queue, WorkList list, Heartbeats kind, int maxRounds) {
-        int rounds = 0;
-        for (int left = queue.size(); left > 0 && rounds < maxRounds; left--) {
-            Replica leader = queue.remove();
-            leader.setListed(list, false);
-            if (neededBy(leader) == kind && !leader.isResting(timers.nowNs(), sendsFewer)) {
-                rounds++;
-                groups.input(leader, HEARTBEAT_DUE);
-                // Only a whole timeout of silence starts an election, so an idle leader sends three rounds in that
-                // time.
-                leader.rest(timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs());
-                groups.policy().onHeartbeat(leader);
+    /**
+     * Rounds that only repeat unanswered ones are limited, and served in turn. Otherwise their number would grow with the
+     * round-trip time, and a long queue between two hosts would keep itself long.
+     */
+    private void beatRegular() {
+        int repeats = 0;
+        for (int left = regular.size(); left > 0; left--) {
+            Replica leader = regular.remove();
+            leader.setListed(WorkList.REGULAR_HEARTBEATS, false);
+            if (isDue(leader, Heartbeats.REGULAR) && !(isRepeating(leader) && repeats++ >= pacedRounds)) {
+                served.add(leader);
             } else {
                 onChanged(leader);
             }
         }
+        served.forEach(this::sendRound);
+        served.clear();
+    }
+
+    private boolean isRepeating(Replica leader) {
+        return sendsFewer
+                && leader.raft().support().unansweredRounds() >= UNPACED_ROUNDS
+                && groups.policy().allMaySupport(leader);
+    }
+
+    private void beatPaced() {
+        int rounds = 0;
+        for (int left = paced.size(); left > 0 && rounds < pacedRounds; left--) {
+            Replica leader = paced.remove();
+            leader.setListed(WorkList.PACED_HEARTBEATS, false);
+            if (isDue(leader, Heartbeats.PACED)) {
+                rounds++;
+                sendRound(leader);
+            } else {
+                onChanged(leader);
+            }
+        }
+    }
+
+    private boolean isDue(Replica leader, Heartbeats kind) {
+        return neededBy(leader) == kind && !leader.isResting(timers.nowNs(), sendsFewer);
+    }
+
+    private void sendRound(Replica leader) {
+        groups.input(leader, HEARTBEAT_DUE);
+        // Only a whole timeout of silence starts an election, so an idle leader sends three rounds in that time.
+        leader.rest(timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs());
+        groups.policy().onHeartbeat(leader);
     }
 
     /** Messages to a host may have been lost. */

@@ -7,8 +7,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;
 import io.flotilla.replica.TimerWheel;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.ArrayDeque;
 import org.agrona.collections.Hashing;
 
 /**
@@ -34,11 +33,17 @@ final class ReplicaTimers {
     /** It waits this much longer for each group in progress, because the next append takes longer too. */
     private static final long COMMIT_DELAY_PER_GROUP_NS = 250_000L;
 
+    /**
+     * A long iteration stops protocol time. The timers that wait for it would then fire again in the next iteration, and
+     * make that one long too.
+     */
+    private static final int TIMERS_PER_TURN = 2048;
+
     private final Timers timers;
     private final ActiveReplicas groups;
     private final Admission admission;
     private final TimerWheel wheel;
-    private final List<Replica> fired = new ArrayList<>();
+    private final ArrayDeque<Replica> fired = new ArrayDeque<>();
     private int suspendedTimers;
 
     ReplicaTimers(Timers timers, ActiveReplicas groups, Admission admission) {
@@ -145,18 +150,19 @@ final class ReplicaTimers {
         }
     }
 
-    /** Fires the due timers, and returns their number. */
+    /** Fires due timers, and returns their number. Unless that is 0, more may be due. */
     int run(Timers.Tasks worker) {
         // Collected first, because handling a timer arms and cancels others.
-        wheel.expire(timers.nowNs(), owner -> {
-            disarm((Replica) owner);
-            fired.add((Replica) owner);
-        });
-        int count = fired.size();
-        for (int i = 0; i < count; i++) {
-            fire(fired.get(i), worker);
+        if (fired.isEmpty()) {
+            wheel.expire(timers.nowNs(), owner -> {
+                disarm((Replica) owner);
+                fired.add((Replica) owner);
+            });
         }
-        fired.clear();
+        int count = Math.min(fired.size(), TIMERS_PER_TURN);
+        for (int i = 0; i < count; i++) {
+            fire(fired.remove(), worker);
+        }
         return count;
     }
 

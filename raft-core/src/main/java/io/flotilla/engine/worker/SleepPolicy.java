@@ -21,6 +21,11 @@ public interface SleepPolicy {
     /** A supporting member has not answered a leader for a while. */
     default void onUnanswered(Replica leader) {}
 
+    /** Whether all members of a leader can rely on pulses, so that they do not need a steady stream of heartbeats. */
+    default boolean allMaySupport(Replica leader) {
+        return false;
+    }
+
     /** A leader is about to send heartbeats. */
     default void onHeartbeat(Replica leader) {}
 

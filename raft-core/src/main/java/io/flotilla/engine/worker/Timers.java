@@ -123,7 +123,7 @@ public final class Timers {
     }
 
     /** By how much protocol timers are postponed, because the message that they wait for may be in the inbox. */
-    long backlogNs() {
+    public long backlogNs() {
         return Math.min(nowNs - drainedNs, MAX_BACKLOG_NS);
     }
 
