@@ -260,7 +260,7 @@ final class ApplyFeed {
     /** The log reader brought blocks from {@code low}; empty means that the log does not have them. */
     void onRange(long low, List<EntryBlock> blocks) {
         reading = false;
-        if (low != applied + 1) {
+        if (low != applied + 1 || replica.failure() != null) {
             return;
         }
         if (blocks.isEmpty()) {

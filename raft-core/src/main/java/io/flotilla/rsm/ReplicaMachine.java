@@ -221,6 +221,16 @@ public final class ReplicaMachine {
         }
         BlockCommands commands = reused == null ? new BlockCommands() : reused;
         reused = commands;
+        try {
+            applyRange(commands, blocks, low, high, results);
+        } finally {
+            commands.release(); // also after a failure, because a quarantined replica keeps this object
+        }
+    }
+
+    private void applyRange(
+            BlockCommands commands, List<EntryBlock> blocks, long low, long high, @Nullable Results results)
+            throws Exception {
         SessionFilter filter = filterSessions(blocks, low, high);
         if (commands.wrap(blocks, low, high, results, filter) > 0) {
             busy = true;
@@ -240,7 +250,6 @@ public final class ReplicaMachine {
                 results.onResult(index, commands.value(index), commands.data(index));
             }
         }
-        commands.release();
     }
 
     private @Nullable SessionFilter filterSessions(List<EntryBlock> blocks, long low, long high) {

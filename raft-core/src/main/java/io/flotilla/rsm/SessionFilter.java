@@ -56,6 +56,7 @@ final class SessionFilter {
                         table.apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.payloadLength());
             }
         }
+        cursor.release();
     }
 
     /** Whether the session entry at {@code index} is a command for the state machine. */
