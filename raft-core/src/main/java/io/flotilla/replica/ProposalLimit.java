@@ -91,11 +91,13 @@ public final class ProposalLimit implements MemoryLimit {
         long held = state.get() / ONE_PORTION;
         long missing = portions(need) - held;
         long spare = Math.min(held / 2, MAX_SPARE_PORTIONS);
-        return !retired && (missing <= 0 || (spare > 0 && take(missing + spare)) || take(missing));
+        return !retired && (missing <= 0 || (spare > 0 && take(held, missing + spare)) || take(held, missing));
     }
 
-    private boolean take(long count) {
-        boolean lent = memory.take(count * PORTION_BYTES);
+    /** Beyond its first proposal, a group gets at most half of what the others leave, so that a slow one cannot block them. */
+    private boolean take(long held, long count) {
+        long freeAfter = (memory.limitBytes() - memory.lentBytes()) / PORTION_BYTES - count;
+        boolean lent = (held == 0 || held + count <= freeAfter) && memory.take(count * PORTION_BYTES);
         if (lent) {
             state.addAndGet(count * ONE_PORTION);
         }
