@@ -93,7 +93,7 @@ record FrameDelivery(
             if (!groups.hasRoomFor(replica, message) || !hibernation.onMessage(replica, message)) {
                 return;
             }
-            groups.guarded(replica, message, Replica::onMessage);
+            groups.receive(replica, message);
         } else if (replica.isForFormer(message, batch.fromHost)) {
             groups.guarded(replica, (r, now) -> r.onMessageForFormer(message, now));
         } else {

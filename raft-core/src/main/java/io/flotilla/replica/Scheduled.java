@@ -53,6 +53,9 @@ public abstract class Scheduled {
     /** The bytes of log entries that its step worker has counted for it. */
     public long countedBytes;
 
+    /** The part of {@link #countedBytes} that was accepted above the limit because it fitted the replica's share. */
+    public long shareBytes;
+
     private byte lists;
 
     /** Notes whether the replica is on a list. Returns true if that is a change. */

@@ -2,7 +2,9 @@ package io.flotilla.fleet;
 
 import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.client.Session;
@@ -104,9 +106,68 @@ class HostMemoryTest {
     }
 
     @Test
+    void memoryStopsGrowingWhileGroupsWakeOneByOneOnAStalledDisk() {
+        Stage stage = open(3, EngineConfig.DEFAULT.withWorkers(1, 1).withMaxBytesInMemory(4L * MIB));
+        create(stage, 1, 100, "h1", "h2", "h3");
+        await(stage, stage.host("h3").drain(TIMEOUT));
+        stage.runFor(60_000);
+
+        stage.hangStore("h3", true);
+        for (int group = 1; group <= 100; group++) {
+            // Five groups fill the limit. Each of the others writes almost its share of the moment.
+            int bytes = group <= 5 ? 850_000 : 1_000_000 / group;
+            await(stage, stage.host("h1").propose(group, new byte[bytes], TIMEOUT));
+        }
+        stage.runFor(1_500);
+
+        assertThat(stage.host("h3").info().underWay().get("log_memory_bytes")).isBetween(4L * MIB, 6L * MIB);
+    }
+
+    @Test
+    void appendsThatArriveTogetherDoNotPassTheLimit() {
+        Stage stage = open(3, EngineConfig.DEFAULT.withWorkers(1, 1).withMaxBytesInMemory(4L * MIB));
+        create(stage, 1, 20, "h1", "h2", "h3");
+        await(stage, stage.host("h3").drain(TIMEOUT));
+
+        for (int group = 1; group <= 20; group++) {
+            // The first eight appends stay just below the limit, and the others wait for one iteration.
+            stage.hang("h3", "log", group <= 8 ? "" : "step-0");
+            await(stage, stage.host("h1").propose(group, new byte[500_000], TIMEOUT));
+            stage.runFor(5);
+        }
+        stage.hang("h3", "log");
+        stage.runFor(1_500);
+
+        assertThat(stage.host("h3").info().underWay().get("log_memory_bytes")).isBetween(4L * MIB, 5L * MIB);
+    }
+
+    @Test
+    void groupThatCannotApplyLeavesMemoryForTheProposalsOfOthers() {
+        Stage stage = open(1, EngineConfig.DEFAULT.withMaxBytesInMemory(32L * MIB));
+        create(stage, 1, 2, "h1");
+        NodeHost host = stage.host("h1");
+        stage.hang("h1", "snapshot-0", "snapshot-1");
+        var unused = host.snapshot(1, TIMEOUT); // an in-memory state machine applies nothing meanwhile
+        stage.runFor(10);
+
+        CompletableFuture<ProposalResult> last;
+        do {
+            last = host.propose(1, new byte[500_000], TIMEOUT);
+            stage.runFor(10);
+        } while (!last.isDone());
+        stage.runFor(30_000);
+
+        assertThat(await(stage, host.propose(2, new byte[1_000_000], TIMEOUT)).data())
+                .hasSize(RESULT_BYTES);
+        assertThatThrownBy(last::join)
+                .hasCauseInstanceOf(FlotillaException.Busy.class)
+                .hasMessageContaining("at most half");
+    }
+
+    @Test
     void entriesOfGroupsWithoutAQuorumDoNotSlowOtherGroups() {
         Stage stage = open(3, EngineConfig.DEFAULT.withWorkers(4, 2).withMaxBytesInMemory(32L * MIB));
-        create(stage, 201, 211, "h1", "h3");
+        create(stage, 201, 233, "h1", "h3");
         create(stage, 1, 100, "h1", "h2");
         for (String host : List.of("h1", "h3")) {
             await(stage, stage.host(host).drain(TIMEOUT));
@@ -117,7 +178,7 @@ class HostMemoryTest {
 
         stage.crash("h3");
         for (int i = 0; i < 33; i++) {
-            var unused = stage.host("h1").propose(201L + i % 11, new byte[1_000_000], TIMEOUT);
+            var unused = stage.host("h1").propose(201L + i, new byte[1_000_000], TIMEOUT);
         }
         stage.runFor(15_000);
 

@@ -78,6 +78,14 @@ public final class ActiveReplicas {
         return memory.accepts(replica, message, replicas.size(), timers.nowNs());
     }
 
+    /** Gives a replica a message that {@link #hasRoomFor} has accepted. */
+    public void receive(Replica replica, Message message) {
+        guarded(replica, message, Replica::onMessage);
+        if (message instanceof Message.Replicate && replica.sleep().isAwake()) {
+            memory.onReceived(replica, replicas.size());
+        }
+    }
+
     ReplicaTimers timers() {
         return replicaTimers;
     }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Owned by the step worker, except where a method names the log reader.
  *
  * <p>Above half of the limit, a replica that holds more than its share evicts what the log store has. Above the limit, it
- * ignores new entries as if the network had lost them, and reads from the log store wait. Neither affects safety. Both
- * let one request through per {@link #PROGRESS_NS}, so that memory which is never freed stops no group.
+ * ignores new entries beyond its share as if the network had lost them, and reads from the log store wait. Neither affects
+ * safety. Both let one request through per {@link #PROGRESS_NS}, so that memory which is never freed stops no group.
  *
  * <p>Two kinds of entries are not counted, so that one faulty group does not slow the others: the unapplied entries of a
  * replica without a leader, and those that a state machine is applying.
@@ -27,6 +27,9 @@ public final class LogMemory {
     private final long limitBytes;
     /** The sum of {@code Replica.countedBytes} over the awake replicas. */
     private long heldBytes;
+
+    /** The sum of {@code Replica.shareBytes}. It needs its own bound, because earlier shares were larger if replicas wake. */
+    private long shareBytes;
 
     private volatile long publishedBytes;
     /** The entries that the log reader has read, until they count in {@link #publishedBytes}. */
@@ -60,6 +63,15 @@ public final class LogMemory {
         }
     }
 
+    /** Counts the entries of an accepted message at once, so that later messages of the same iteration see them. */
+    void onReceived(Replica replica, int awake) {
+        boolean wasFull = isFull();
+        count(replica, replica.heldBytes());
+        if (wasFull && replica.countedBytes <= share(awake)) {
+            setShareBytes(replica, replica.countedBytes);
+        }
+    }
+
     /** The replica is suspended or gone. */
     void onInactive(Replica replica) {
         accepted = replica.equals(accepted) ? null : accepted;
@@ -69,6 +81,22 @@ public final class LogMemory {
     private void count(Replica replica, long bytes) {
         heldBytes += bytes - replica.countedBytes;
         replica.countedBytes = bytes;
+        if (bytes < replica.shareBytes) {
+            setShareBytes(replica, bytes);
+        }
+    }
+
+    private void setShareBytes(Replica replica, long bytes) {
+        shareBytes += bytes - replica.shareBytes;
+        replica.shareBytes = bytes;
+    }
+
+    private boolean fitsShare(Replica replica, long bytes, int awake) {
+        return replica.countedBytes + bytes <= share(awake) && shareBytes + bytes <= limitBytes / SHARES_DIVISOR;
+    }
+
+    private boolean isFull() {
+        return heldBytes + readBytes.get() > limitBytes;
     }
 
     private long share(int awake) {
@@ -77,10 +105,10 @@ public final class LogMemory {
 
     /** Whether the replica has room for the entries of a message. */
     boolean accepts(Replica replica, Message message, int awake, long nowNs) {
-        if (heldBytes <= limitBytes
-                || !(message instanceof Message.Replicate append)
+        if (!(message instanceof Message.Replicate append)
                 || append.blocks().isEmpty()
-                || replica.countedBytes + bytesOf(append.blocks()) <= share(awake)) {
+                || !isFull()
+                || fitsShare(replica, bytesOf(append.blocks()), awake)) {
             return true;
         }
         if (nowNs - acceptedNs < PROGRESS_NS || isWaitingForTheStore()) {
