@@ -59,6 +59,8 @@ public record Handshake(
     public static final long RESTORING_ACKS = 4096;
     /** Feature: awake groups rely on pulses in place of heartbeats ({@link HostMessage.Support}, {@link HostRequest.Echo}). */
     public static final long SUPPORT = 8192;
+    /** Feature: accepts forwarded session commands up to {@link io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES}. */
+    public static final long LONG_SESSION_COMMANDS = 1L << 16;
 
     /** The one protocol version there is. */
     public static final int PROTOCOL_VERSION = 1;

@@ -20,6 +20,13 @@ public final class Limits {
     public static final int MAX_PAYLOAD_BYTES = MAX_FRAME_BYTES - 4096;
 
     /**
+     * The maximum payload of a session command in bytes. Leaves room for a header, such as a condition, around the largest
+     * plain payload. Hosts of release {@code a30804b1} replicate and apply such commands, but cannot be asked to propose
+     * more than {@link #MAX_PAYLOAD_BYTES}.
+     */
+    public static final int MAX_SESSION_PAYLOAD_BYTES = MAX_PAYLOAD_BYTES + 64;
+
+    /**
      * The maximum bytes of blocks in one AppendEntries (Replicate) message, unless a single block is larger. Half a
      * frame, which leaves space for other messages.
      */

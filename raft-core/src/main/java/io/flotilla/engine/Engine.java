@@ -275,6 +275,11 @@ public final class Engine {
                 : 0;
     }
 
+    /** The handshake's feature bits for sessions, which the simulator omits to imitate an older release. */
+    long sessionFeatures() {
+        return context.limits().support() ? Handshake.LONG_SESSION_COMMANDS : 0;
+    }
+
     public Measurements metrics() {
         return metrics;
     }

@@ -68,6 +68,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.HOST_CALLS
                         | Handshake.RESTORING_ACKS
                         | engine.livenessFeatures()
+                        | engine.sessionFeatures()
                         | GroupFeatures.known()
                         | (engine.joins() ? Handshake.JOINS : 0),
                 hostId,

@@ -94,8 +94,8 @@ final class ClientSession implements Session {
     }
 
     private byte[] newEntry(byte[] payload, byte state) {
-        if (payload.length > Limits.MAX_PAYLOAD_BYTES) {
-            throw new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_PAYLOAD_BYTES);
+        if (payload.length > Limits.MAX_SESSION_PAYLOAD_BYTES) {
+            throw new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_SESSION_PAYLOAD_BYTES);
         }
         if (closed) {
             throw new FlotillaException.SessionExpired(

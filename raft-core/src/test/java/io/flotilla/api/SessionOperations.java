@@ -108,7 +108,7 @@ final class SessionOperations {
         cluster.assertRefused(
                 InvalidRequest.class, () -> SessionCommand.fromBytes(new byte[step.pick(List.of(0, 8, 50))]));
         cluster.assertRefused(
-                PayloadTooBig.class, () -> session.propose(new byte[Limits.MAX_PAYLOAD_BYTES + 1], TIMEOUT));
+                PayloadTooBig.class, () -> session.propose(new byte[Limits.MAX_SESSION_PAYLOAD_BYTES + 1], TIMEOUT));
         int id = cluster.nextCommandId();
         CompletableFuture<ProposalResult> oldest = session.propose(model.prepare(id), TIMEOUT);
         for (int i = 1; i < Limits.SESSION_WINDOW; i++) {

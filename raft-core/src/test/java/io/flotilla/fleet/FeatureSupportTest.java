@@ -11,6 +11,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.client.Session;
+import io.flotilla.config.Limits;
 import io.flotilla.host.ScriptedPeer;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
@@ -57,6 +58,27 @@ class FeatureSupportTest {
         assertThat(fleet.host(1).info(1).membership().members())
                 .extractingByKey(4L)
                 .returns(0L, Member::storeIncarnation);
+    }
+
+    @Test
+    void longestSessionCommandIsNotForwardedToAnOlderLeader() {
+        fleet.stage.setOlderLiveness("h3", true);
+        fleet.restart(3);
+        fleet.await(fleet.host(3).ready(1, TIMEOUT));
+        fleet.await(fleet.host(1).transferLeadership(1, 3, TIMEOUT));
+        byte[] longest = new byte[Limits.MAX_SESSION_PAYLOAD_BYTES];
+        Session onFollower = fleet.await(fleet.host(2).openSession(1, TIMEOUT));
+        Session withoutReplica = fleet.await(fleet.host(4).openSession(1, TIMEOUT));
+
+        for (Session session : List.of(onFollower, withoutReplica)) {
+            fleet.await(session.propose(new byte[Limits.MAX_PAYLOAD_BYTES], TIMEOUT));
+            fleet.assertFails(
+                    session.propose(longest, TIMEOUT), FlotillaException.Unsupported.class, Outcome.NOT_APPLIED);
+        }
+
+        fleet.await(fleet.host(3).transferLeadership(1, 1, TIMEOUT));
+        fleet.await(onFollower.propose(onFollower.prepare(longest), TIMEOUT));
+        assertThat(fleet.count(3)).isEqualTo(3L);
     }
 
     @Test

@@ -139,10 +139,10 @@ class SessionTest {
 
         fleet.assertFails(session.propose(old, TIMEOUT), FlotillaException.SessionExpired.class, Outcome.UNKNOWN);
         fleet.assertFails(
-                session.propose(new byte[Limits.MAX_PAYLOAD_BYTES + 1], TIMEOUT),
+                session.propose(new byte[Limits.MAX_SESSION_PAYLOAD_BYTES + 1], TIMEOUT),
                 FlotillaException.PayloadTooBig.class,
                 Outcome.NOT_APPLIED);
-        fleet.await(session.propose(new byte[Limits.MAX_PAYLOAD_BYTES], TIMEOUT));
+        fleet.await(session.propose(new byte[Limits.MAX_SESSION_PAYLOAD_BYTES], TIMEOUT));
         SessionCommand late = session.prepare(COMMAND);
         fleet.await(session.close(TIMEOUT));
         fleet.assertFails(

@@ -102,7 +102,7 @@ public final class RequestForwarder {
 
     /** As {@link #send(Proposal, String, ReplicaHandle)}, whether there is a replica here or not. */
     public void send(Proposal proposal, String leaderHost, long groupUid) {
-        if (proposal.kind() != EntryKind.COMMAND && peers.pins().lacksFeature(leaderHost, Handshake.CALLS)) {
+        if (proposal.kind() != EntryKind.COMMAND && peers.pins().lacksFeature(leaderHost, featuresFor(proposal))) {
             proposal.release();
             fail(
                     proposal,
@@ -118,6 +118,13 @@ public final class RequestForwarder {
         } else {
             outbound.send(leaderHost, request);
         }
+    }
+
+    /** The feature bits that a host needs to accept a proposal other than a plain command. */
+    private static long featuresFor(Proposal proposal) {
+        boolean isLong = proposal.kind() == EntryKind.SESSION
+                && proposal.payload().length > SessionEntry.HEADER_LENGTH + Limits.MAX_PAYLOAD_BYTES;
+        return isLong ? Handshake.CALLS | Handshake.LONG_SESSION_COMMANDS : Handshake.CALLS;
     }
 
     public void send(TransferRequest transfer, String leaderHost, ReplicaHandle origin) {
@@ -302,9 +309,10 @@ public final class RequestForwarder {
     private void accept(HostRequest.Propose propose, String fromHost, ReplicaHandle handle) {
         Proposal proposal = answered(propose, fromHost);
         int headerLength = propose.kind() == EntryKind.COMMAND ? 0 : SessionEntry.HEADER_LENGTH;
-        if (propose.payload().length > Limits.MAX_PAYLOAD_BYTES + headerLength) {
-            proposal.completeExceptionally(
-                    new FlotillaException.PayloadTooBig(propose.payload().length, Limits.MAX_PAYLOAD_BYTES));
+        int maxBytes =
+                propose.kind() == EntryKind.SESSION ? Limits.MAX_SESSION_PAYLOAD_BYTES : Limits.MAX_PAYLOAD_BYTES;
+        if (propose.payload().length > maxBytes + headerLength) {
+            proposal.completeExceptionally(new FlotillaException.PayloadTooBig(propose.payload().length, maxBytes));
         } else if (!proposal.chargeTo(handle.limit())) {
             proposal.completeExceptionally(handle.busy());
         } else if (groups.admission().isOpen()) {
