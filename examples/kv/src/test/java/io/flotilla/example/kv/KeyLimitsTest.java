@@ -41,22 +41,22 @@ class KeyLimitsTest extends NodesTestBase {
     }
 
     @Test
-    void aConditionalPutWorksUpToItsLimitAndNamesItBeyond() {
-        nodes.start(nodes.members(1) + " --groups=1", 1);
+    void aConditionalPutTakesTheLongestKeyAndValueThroughEveryNode() {
+        nodes.start(nodes.members(2) + " --groups=1", 1, 2);
+        String key = "k".repeat(KvCommand.MAX_KEY_BYTES);
         byte[] value = new byte[KvCommand.MAX_VALUE_BYTES];
         try (KvClient client = KvClient.connect(List.of(nodes.thrift(1)), TestNodes.TIMEOUT, null)) {
-            assertThat(client.putIf("k".repeat(463), value, 0).join()).isPositive();
-            assertThatThrownBy(() -> client.putIf("k".repeat(464), value, 0).join())
-                    .hasMessageContaining("1044460 bytes of key and value, but at most 1044459");
+            assertThat(client.putIf(key, value, 0).join()).isPositive();
         }
-        assertThat(nodes.send(
-                        1,
-                        "POST",
-                        "/raft/key?ifRevision=0&key=" + "k".repeat(464),
-                        "val=" + "v".repeat(value.length),
-                        "Content-Type",
-                        "application/x-www-form-urlencoded"))
-                .startsWith("413")
-                .contains("at most 1044459");
+        for (int node = 1; node <= 2; node++) {
+            assertThat(nodes.send(
+                            node,
+                            "POST",
+                            "/raft/key?ifRevision=0&key=" + String.valueOf(node).repeat(key.length()),
+                            "val=" + "v".repeat(value.length),
+                            "Content-Type",
+                            "application/x-www-form-urlencoded"))
+                    .startsWith("200");
+        }
     }
 }

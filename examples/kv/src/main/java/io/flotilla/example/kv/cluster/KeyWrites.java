@@ -44,11 +44,6 @@ public final class KeyWrites {
     }
 
     public CompletableFuture<Swap> compareAndSet(byte[] key, byte @Nullable [] value, long ifRevision) {
-        if (value != null && key.length + value.length > KvBatch.MAX_CONDITIONAL_BYTES) {
-            return CompletableFuture.failedFuture(new FlotillaException.PayloadTooBig("a conditional put has "
-                    + (key.length + value.length) + " bytes of key and value, but at most "
-                    + KvBatch.MAX_CONDITIONAL_BYTES + " are allowed; shorten the key or the value"));
-        }
         return writer.proposeBatch(KeyGroups.groupOf(key, groups), KvBatch.conditional(key, value, ifRevision))
                 .thenApply(result -> result.value() == KvBatch.APPLIED
                         ? new Swap(true, result.index())

@@ -1,7 +1,6 @@
 package io.flotilla.example.kv.store;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.config.Limits;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,9 +32,6 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
     private static final byte TYPE = 3;
     private static final int HEADER_BYTES = 14;
     private static final int OP_BYTES = 7;
-
-    /** The limit on the key and the value of a conditional put together, in bytes. */
-    public static final int MAX_CONDITIONAL_BYTES = Limits.MAX_PAYLOAD_BYTES - HEADER_BYTES - OP_BYTES;
 
     /** The kinds of operation. Their order is part of the log format. */
     public enum Kind {
