@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Faults that must not keep a leaving host. Group 1 is managed, and starts on h1 to h3. */
+/** When a leaving host is dropped from the configuration. Group 1 is managed, and starts on h1 to h3. */
 class LeavingHostTest {
     private static final PlacementConfig.Host HOST = new PlacementConfig.Host("", "", false);
 
@@ -55,6 +55,24 @@ class LeavingHostTest {
         update(config -> config.withHost("h4", HOST).withHost("h3", HOST.withLeaving(true)));
 
         assertThatH3Leaves();
+    }
+
+    @Test
+    void hostIsNotDroppedOnAViewFromBeforeItBeganToLeave() {
+        fleet.start(5);
+        fleet.stage.runFor(3_000);
+        for (int host = 1; host <= 3; host++) {
+            fleet.mute(host, 5);
+        }
+        // The update starts a round. In it h4 reports no groups, and the driver waits two seconds for h5.
+        update(config -> config.withHost("h4", HOST));
+        fleet.stage.runFor(500);
+
+        fleet.host(4).startReplica(GroupConfig.founding(100, 1, Map.of(1L, "h4")), fleet.factory("h4", 100));
+        update(config -> config.withHost("h4", HOST.withLeaving(true)));
+        fleet.stage.runFor(30_000);
+
+        assertThat(read().hosts()).containsKey("h4");
     }
 
     @Test
