@@ -3,6 +3,8 @@ package io.flotilla.sim;
 import io.flotilla.codec.FrameChecksum;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
+import io.flotilla.codec.MessageDecoder;
+import io.flotilla.codec.MessageSink;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.AgentRunner;
@@ -152,6 +154,10 @@ final class Endpoint implements Transport {
         if (world.isJudged()) {
             world.facts().onFrame(host, lane.target, scratch, bytes.length);
         }
+        MessageSink observer = network.observer();
+        if (observer != null && bytes[FrameCodec.TYPE_OFFSET] == FrameType.MESSAGES.code()) {
+            show(bytes.length, observer);
+        }
         if (bytes[FrameCodec.TYPE_OFFSET] == FrameType.REQUEST.code() && network.isOverheard(host.index())) {
             overhear(lane, bytes);
         }
@@ -182,6 +188,14 @@ final class Endpoint implements Transport {
                 lane.held.clear();
             }
         });
+    }
+
+    private void show(int length, MessageSink observer) {
+        try {
+            new MessageDecoder().decode(scratch, 0, length, observer);
+        } catch (BadFrameException e) {
+            throw world.violated(Invariant.WELL_FORMED, host + " sends a bad frame", e);
+        }
     }
 
     private void overhear(Lane lane, byte[] bytes) {

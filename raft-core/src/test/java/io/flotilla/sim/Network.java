@@ -4,14 +4,17 @@ import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.MessageSink;
 import io.flotilla.spi.FrameParts;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Links between all hosts, and who listens. Frames travel as bytes. */
 public final class Network {
     private final World world;
     private final Link[][] links;
     private final Endpoint[] endpoints;
+    private @Nullable MessageSink observer;
 
     Network(World world) {
         this.world = world;
@@ -23,6 +26,16 @@ public final class Network {
                 row[i] = new Link();
             }
         }
+    }
+
+    /** From now on, shows {@code sink} each message that a host sends in a data frame. */
+    public void observeMessages(MessageSink sink) {
+        observer = sink;
+    }
+
+    @Nullable
+    MessageSink observer() {
+        return observer;
     }
 
     /** The way from one host to another, by numbers from 1. */

@@ -58,7 +58,7 @@ final class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainSt
         long commandId = command.buffer().getLong(command.offset(), ByteOrder.BIG_ENDIAN);
         state = state.next(commandId, command.index());
         group.history.onApplied(host, commandId, state);
-        return Result.of(state.count());
+        return new Result(state.count(), ResultData.of(cluster.settings, commandId));
     }
 
     @Override

@@ -31,7 +31,7 @@ final class Clients {
     Clients(Cluster cluster, Calls calls) {
         this.cluster = cluster;
         this.calls = calls;
-        this.usesSessions = cluster.numbers.chance(50);
+        this.usesSessions = cluster.numbers.chance(50) || cluster.settings.largeResults();
     }
 
     /** Sends requests to a group until {@code untilMs}, with pauses of up to {@code thinkMs} between them. */
@@ -142,7 +142,10 @@ final class Clients {
                     (node, timeout) -> node.propose(command, timeout),
                     result -> group.history.onAcknowledged(commandId, result),
                     failure -> {
-                        if (failure instanceof FlotillaException.SessionExpired) {
+                        if (failure instanceof FlotillaException.ResultUnavailable) {
+                            group.history.onFailed(commandId, failure);
+                            cluster.reach("result unavailable");
+                        } else if (failure instanceof FlotillaException.SessionExpired) {
                             cluster.require(
                                     cluster.settings.limits().maxSessions() < Limits.MAX_SESSIONS,
                                     Invariant.CALLS_END,

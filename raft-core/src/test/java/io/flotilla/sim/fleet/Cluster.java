@@ -61,6 +61,9 @@ final class Cluster {
         stage.configure((hostId, config) -> config.resolver(host(hostId).application)
                 .placement(settings.placement())
                 .leaderBalancing(settings.balancer() ? LeaderBalancing.DEFAULT : null));
+        if (settings.lowersLogMemory()) {
+            world.network().observeMessages(message -> hosts.forEach(host -> host.memory.onSent(message)));
+        }
         stage.wrapStores(
                 (hostId, stores) -> directory -> new ObservedStore(this, host(hostId), stores.open(directory)));
     }

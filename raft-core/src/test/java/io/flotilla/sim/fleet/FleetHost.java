@@ -23,6 +23,7 @@ final class FleetHost {
     final int number;
     final String id;
     final Application application;
+    final MemoryBound memory;
     /** The calls to the current process that have not completed. */
     final IdentityHashMap<CompletableFuture<?>, String> pending = new IdentityHashMap<>();
     /** By group: the time before which the operator leaves its replica stopped. */
@@ -49,6 +50,7 @@ final class FleetHost {
         this.number = number;
         this.id = "h" + number;
         this.application = new Application(cluster, this);
+        this.memory = new MemoryBound(cluster, this);
     }
 
     /** The process, also while it closes; null if there is none. */
@@ -99,6 +101,7 @@ final class FleetHost {
     private void maintainAfter(long delayMs, long expectedProcess) {
         cluster.after(delayMs, () -> {
             if (process == expectedProcess) {
+                memory.check();
                 startReplicas();
                 maintainAfter(MAINTENANCE_MS, expectedProcess);
             }
@@ -168,6 +171,7 @@ final class FleetHost {
         node = null;
         process++;
         pending.clear();
+        memory.reset();
         freeDisk();
         stalledUntilMs = 0;
         hangingWorker = "";

@@ -15,6 +15,7 @@ import java.util.List;
  * @param electionMs the shortest election timeout
  * @param electionSpread each replica's election timeout is 1 to this many times {@code electionMs}
  * @param olderPercent the chance that a process does not rely on pulses for awake groups, as in a rolling upgrade
+ * @param largeResults whether some commands have results that reach the limits on result memory
  */
 record FleetSettings(
         Theme theme,
@@ -27,7 +28,8 @@ record FleetSettings(
         int electionMs,
         int electionSpread,
         long snapshotEntries,
-        int olderPercent) {
+        int olderPercent,
+        boolean largeResults) {
 
     static FleetSettings draw(SeededNumbers numbers) {
         Theme theme = List.of(Theme.values()).get((int) numbers.below(Theme.values().length));
@@ -60,10 +62,12 @@ record FleetSettings(
                 numbers.pick(1, 4 << 20),
                 numbers.pick(1000, Long.MAX_VALUE, Long.MAX_VALUE),
                 true);
+        boolean largeResults = numbers.chance(15);
+        EngineConfig engine = drawEngine(numbers, electionMs);
         return new FleetSettings(
                 theme,
                 shape,
-                drawEngine(numbers, electionMs),
+                largeResults ? engine.withMaxBytesInMemory(16L << 20) : engine,
                 limits,
                 groups,
                 placement,
@@ -71,7 +75,8 @@ record FleetSettings(
                 electionMs,
                 (int) numbers.pick(1, 1, 3),
                 numbers.pick(5, 30, 1_000_000),
-                (int) numbers.pick(0, 0, 0, 40));
+                (int) numbers.pick(0, 0, 0, 40),
+                largeResults);
     }
 
     private static EngineConfig drawEngine(SeededNumbers numbers, int electionMs) {
@@ -91,6 +96,10 @@ record FleetSettings(
                 .withMaxElections((int) numbers.pick(1, 2, 256));
     }
 
+    boolean lowersLogMemory() {
+        return limits.maxLogBytes() != Long.MAX_VALUE;
+    }
+
     int longestElectionMs() {
         return electionMs * electionSpread;
     }
@@ -99,7 +108,8 @@ record FleetSettings(
     public String toString() {
         return theme + ", " + shape.get(Setting.HOSTS) + " hosts, " + groups + " groups, placement " + placement
                 + ", balancer " + balancer + ", election timeout " + electionMs + " to " + longestElectionMs()
-                + " ms, snapshots after " + snapshotEntries + " entries, " + olderPercent + " % older hosts, " + limits
+                + " ms, snapshots after " + snapshotEntries + " entries, " + olderPercent
+                + " % older hosts, large results " + largeResults + ", " + limits
                 + ", " + engine;
     }
 }

@@ -5,6 +5,7 @@ import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.sim.check.Invariant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -69,6 +70,10 @@ final class History {
                 state != null && state.count() == result.value() && state.index() == result.index(),
                 Invariant.ACKNOWLEDGED_STAYS,
                 () -> describe(commandId) + " has " + result + ", but led to " + state);
+        cluster.require(
+                Arrays.equals(result.data(), ResultData.of(cluster.settings, commandId)),
+                Invariant.DETERMINISM,
+                () -> describe(commandId) + " has the wrong result data: " + result);
     }
 
     void onFailed(long commandId, FlotillaException failure) {

@@ -141,7 +141,9 @@ final class ObservedStore implements LogDb {
 
     @Override
     public List<EntryBlock> read(ReplicaKey key, long low, long high, int maxBytes) throws LogDbException {
-        return store.read(key, low, high, maxBytes);
+        List<EntryBlock> blocks = store.read(key, low, high, maxBytes);
+        host.memory.onRead(blocks);
+        return blocks;
     }
 
     @Override
