@@ -42,7 +42,7 @@ class KeyLimitsTest extends NodesTestBase {
 
     @Test
     void aConditionalPutTakesTheLongestKeyAndValueThroughEveryNode() {
-        nodes.start(nodes.members(2) + " --groups=1", 1, 2);
+        nodes.start(nodes.members(1, 2) + " --groups=1", 1, 2);
         String key = "k".repeat(KvCommand.MAX_KEY_BYTES);
         byte[] value = new byte[KvCommand.MAX_VALUE_BYTES];
         try (KvClient client = KvClient.connect(List.of(nodes.thrift(1)), TestNodes.TIMEOUT, null)) {
