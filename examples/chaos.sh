@@ -3,6 +3,7 @@
 # a proxy on each link, injects seeded faults, and checks that the clients' history is linearizable.
 # chaos.sh --workload=operator: five nodes with placement are removed, added, wiped, drained, restarted, backed up and
 # checked during the faults. Batches and the Java client join the load, and a ready node must serve.
+# --operations=A,B selects among remove_and_add, wipe, wipe_two, rolling_restart, drain, backup and check.
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.
 # chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.

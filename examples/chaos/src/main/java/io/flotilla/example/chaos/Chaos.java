@@ -151,7 +151,9 @@ public final class Chaos {
 
     private List<Fault> faults() {
         if (options.operator()) {
-            return DuringOperation.all();
+            return DuringOperation.all().stream()
+                    .filter(operation -> options.operations().contains(operation.kind()))
+                    .toList();
         }
         return options.replicas() == 0 ? Faults.all() : Faults.duringMoves();
     }

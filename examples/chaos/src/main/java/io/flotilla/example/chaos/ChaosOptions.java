@@ -1,5 +1,6 @@
 package io.flotilla.example.chaos;
 
+import io.flotilla.example.chaos.operator.DuringOperation;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes how many nodes
  * @param replicas nodes per group; 0 for every node
  * @param operator whether an operator changes the cluster during the faults
+ * @param operations the names of the operations that the operator chooses from
  * @param history where the history is written; null for the run's own directory, which stays if something is wrong
  * @param sabotage change one answer in the history behind the run's back, which it must notice
  * @param directory under which this run makes its directory
@@ -22,11 +24,13 @@ record ChaosOptions(
         int nodes,
         int replicas,
         boolean operator,
+        List<String> operations,
         @Nullable Path history,
         boolean sabotage,
         Path directory) {
     static final String USAGE = """
         usage: examples/chaos.sh [--seconds=N] [--seed=N] [--nodes=N] [--replicas=N] [--workload=NAME] [--history=FILE]
+                                 [--operations=A,B]
 
           --seconds=N      duration of fault injection    default: 120
           --seed=N         seed for faults and requests   default: 1
@@ -34,6 +38,7 @@ record ChaosOptions(
           --replicas=N     nodes per group; adds moves    default: every node
           --workload=NAME  faults, or operator on 5 nodes default: faults
           --history=FILE   file for the client history    default: kept only on failure
+          --operations=A,B the operator's tasks           default: all
         """;
 
     private static final int MOST_SECONDS = 86_400;
@@ -45,6 +50,7 @@ record ChaosOptions(
         int nodes = 0;
         int replicas = 0;
         boolean operator = false;
+        List<String> operations = null;
         Path history = null;
         boolean sabotage = false;
         Path directory = Path.of("examples", "target", "chaos");
@@ -58,6 +64,7 @@ record ChaosOptions(
                 case "--nodes" -> nodes = nodes(value);
                 case "--replicas" -> replicas = (int) number(name, value, 3, 3);
                 case "--workload" -> operator = isOperator(value);
+                case "--operations" -> operations = operations(value);
                 case "--history" -> history = path(name, value);
                 case "--sabotage" -> sabotage = true;
                 case "--directory" -> directory = path(name, value);
@@ -67,12 +74,16 @@ record ChaosOptions(
         if (operator && nodes == 3) {
             throw new IllegalArgumentException("--workload=operator needs 5 nodes, not 3; omit --nodes");
         }
+        if (operations != null && !operator) {
+            throw new IllegalArgumentException("--operations needs --workload=operator");
+        }
         return new ChaosOptions(
                 seconds,
                 seed,
                 operator ? 5 : Math.max(3, nodes),
                 operator ? 3 : replicas,
                 operator,
+                operations == null ? DuringOperation.names() : operations,
                 history,
                 sabotage,
                 directory);
@@ -83,6 +94,15 @@ record ChaosOptions(
             throw new IllegalArgumentException("--workload must be faults or operator, not \"" + workload + "\"");
         }
         return workload.equals("operator");
+    }
+
+    private static List<String> operations(String value) {
+        List<String> names = List.of(value.split(",", -1));
+        if (!DuringOperation.names().containsAll(names)) {
+            throw new IllegalArgumentException(
+                    "--operations must list some of " + DuringOperation.names() + ", not \"" + value + "\"");
+        }
+        return names;
     }
 
     private static int nodes(String value) {

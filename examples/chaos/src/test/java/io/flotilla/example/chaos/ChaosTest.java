@@ -47,6 +47,12 @@ class ChaosTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ChaosOptions.parse(List.of("--seconds=soon")))
                 .withMessageContaining("soon");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ChaosOptions.parse(List.of("--workload=operator", "--operations=drain,dance")))
+                .withMessageContaining("wipe_two");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ChaosOptions.parse(List.of("--operations=drain")))
+                .withMessageContaining("needs --workload=operator");
     }
 
     /** The command of examples/check-history, as a process. */

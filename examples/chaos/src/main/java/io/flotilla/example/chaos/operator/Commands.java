@@ -16,10 +16,11 @@ import java.util.concurrent.locks.LockSupport;
 final class Commands {
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(120);
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final String DIVERGENCE = "differs at index";
 
     private Commands() {}
 
-    /** Repeats a command until it succeeds. Throws its last failure after two minutes. */
+    /** Repeats a command until it succeeds. Throws its last failure after two minutes, or at once if replicas differ. */
     static void repeat(Deployment deployment, String... arguments) throws IOException {
         long beginNs = System.nanoTime();
         while (true) {
@@ -27,7 +28,8 @@ final class Commands {
                 once(deployment, arguments);
                 return;
             } catch (IOException e) {
-                if (System.nanoTime() - beginNs > TIMEOUT_NS) {
+                if (System.nanoTime() - beginNs > TIMEOUT_NS
+                        || String.valueOf(e.getMessage()).contains(DIVERGENCE)) {
                     throw e;
                 }
                 LockSupport.parkNanos(PAUSE_NS);

@@ -36,6 +36,11 @@ public final class DuringOperation implements Fault {
                 .toList();
     }
 
+    /** The names of all operations. */
+    public static List<String> names() {
+        return all().stream().map(Fault::kind).toList();
+    }
+
     @Override
     public String kind() {
         return operation.name().toLowerCase(Locale.ROOT);
