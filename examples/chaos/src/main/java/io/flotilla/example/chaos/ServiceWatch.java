@@ -2,6 +2,8 @@ package io.flotilla.example.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
 import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.demo.NodeClient;
 import io.flotilla.example.kv.demo.NodeProcess;
@@ -15,13 +17,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that a ready node serves: it must not stay ready while every write to some group fails through it. */
+/** Writes to each group through each node, and checks the results against the {@link ReadinessRule}. */
 final class ServiceWatch {
-    /** A probe needs a few seconds to notice a fault. */
-    private static final long TOLERATED_SECONDS = 9;
-
     private static final long RECOVERY_NS = TimeUnit.SECONDS.toNanos(30);
-    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(400);
     private static final int TIMEOUT_MS = 3_000;
 
     private final Deployment deployment;
@@ -36,31 +35,45 @@ final class ServiceWatch {
     }
 
     void start() {
-        for (int i = 0; i < deployment.size(); i++) {
-            NodeProcess node = deployment.node(i);
-            Thread thread = new Thread(() -> watch(node), "watch-" + node.id());
-            thread.setDaemon(true);
-            threads.add(thread);
-            thread.start();
+        for (int group = 0; group < Deployment.GROUPS; group++) {
+            ReadinessRule rule = new ReadinessRule(System.nanoTime());
+            for (int i = 0; i < deployment.size(); i++) {
+                start(deployment.node(i), group, rule);
+            }
         }
     }
 
-    private void watch(NodeProcess node) {
-        int group = 0;
-        long servedNs = System.nanoTime();
-        while (!stopped) {
-            String failure = write(node, group);
-            long failedNs = System.nanoTime();
-            if (failure == null || !isReady(node)) {
-                group = (group + 1) % Deployment.GROUPS;
-                servedNs = System.nanoTime();
-            } else if (failedNs - servedNs > TimeUnit.SECONDS.toNanos(TOLERATED_SECONDS)) {
+    private void start(NodeProcess node, int group, ReadinessRule rule) {
+        Thread thread = new Thread(
+                () -> {
+                    while (!stopped) {
+                        probe(node, group, rule);
+                        LockSupport.parkNanos(PAUSE_NS);
+                    }
+                },
+                "watch-" + node.id() + "-" + group);
+        thread.setDaemon(true);
+        threads.add(thread);
+        thread.start();
+    }
+
+    private void probe(NodeProcess node, int group, ReadinessRule rule) {
+        long sentNs = System.nanoTime();
+        String failure = write(node, group);
+        long doneNs = System.nanoTime();
+        if (failure == null) {
+            rule.onServed(node.id(), doneNs);
+        } else if (!isReady(node)) {
+            rule.onUnready(node.id());
+        } else {
+            String violation = rule.onFailedWhileReady(node.id(), votes(node, group), sentNs, doneNs);
+            if (!violation.isEmpty()) {
                 violations.putIfAbsent(
                         node.id(),
-                        "node " + node.id() + " stayed ready for " + TOLERATED_SECONDS + " s while its writes to group "
-                                + group + " failed: " + failure);
+                        "node " + node.id() + " stayed ready for " + ReadinessRule.TOLERATED_SECONDS
+                                + " s while its writes to group " + group + " failed, although " + violation + ": "
+                                + failure);
             }
-            LockSupport.parkNanos(PAUSE_NS);
         }
     }
 
@@ -100,6 +113,25 @@ final class ServiceWatch {
         } catch (IOException e) {
             return e.toString();
         }
+    }
+
+    /** Whether the node reports a voter of the group among its replicas. */
+    private static boolean votes(NodeProcess node, int group) {
+        try (NodeClient client = new NodeClient(node.httpPort(), TIMEOUT_MS)) {
+            NodeClient.Reply reply = client.get("/raft/info", true);
+            return reply.status() == 200 && votes(reply.text(), group);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Reads an answer of {@code /raft/info}. */
+    private static boolean votes(String info, int group) {
+        return JsonParser.parseString(info).getAsJsonObject().getAsJsonArray("result").asList().stream()
+                .map(JsonElement::getAsJsonObject)
+                .anyMatch(replica -> replica.get("ClusterId").getAsLong() == group
+                        && replica.getAsJsonObject("Nodes")
+                                .has(replica.get("ReplicaId").getAsString()));
     }
 
     private static boolean isReady(NodeProcess node) {
