@@ -53,6 +53,11 @@ final class Reachability {
         }
     }
 
+    /** Whether the node's last ping failed. */
+    boolean isFailing(String node) {
+        return failingSinceNs.containsKey(node);
+    }
+
     boolean isUnreachable(String node) {
         Long sinceNs = failingSinceNs.get(node);
         return sinceNs != null && clockNs.getAsLong() - sinceNs >= SILENCE_NS;

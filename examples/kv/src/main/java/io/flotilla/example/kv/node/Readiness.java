@@ -9,15 +9,17 @@ import io.flotilla.example.kv.cluster.KeyReads;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether the node is ready. Each group must have served one linearizable read through this node, and each
  * local voter must know a leader that answers this node. Without placement, this node must be a voter of every group;
- * with it, the replicas that it has lost must be rebuilt.
+ * with it, the replicas that it has lost must be rebuilt, and every leader that answers other nodes must answer this
+ * one. A group without a leader makes only its own voters unready, so that it does not take all nodes out of service.
  */
 public final class Readiness implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);
@@ -52,6 +55,7 @@ public final class Readiness implements AutoCloseable {
     private final GroupReplicas replicas;
     private final Rebuild rebuild;
     private final Reachability peers;
+    private final HiddenLeaders hiddenLeaders;
     /** Null for a host that nobody has to let in. */
     private final @Nullable Joining joining;
 
@@ -77,6 +81,7 @@ public final class Readiness implements AutoCloseable {
                 node -> host.calls().call(node, Reachability.PING, new byte[0], Reachability.PING_TIMEOUT),
                 System::nanoTime);
         host.calls().register(Reachability.PING, request -> CompletableFuture.completedFuture(new byte[0]));
+        this.hiddenLeaders = new HiddenLeaders(host.calls(), () -> leadsAGroup(host));
         for (long group = 0; group < groups; group++) {
             waiting.add(group);
         }
@@ -97,8 +102,12 @@ public final class Readiness implements AutoCloseable {
     private void poll() {
         try {
             PlacementConfig placement = host.placement().cached();
-            peers.poll(neededPeers(placement));
+            Set<String> others = neededPeers(placement);
+            peers.poll(others);
             if (placement != null) {
+                Map<Boolean, List<String>> failing =
+                        others.stream().collect(Collectors.partitioningBy(peers::isFailing));
+                hiddenLeaders.poll(failing.getOrDefault(true, List.of()), failing.getOrDefault(false, List.of()));
                 rebuild.poll(placement);
             } else if (!rebuild.reason().isEmpty()) {
                 var unused = reason(); // ends the check once this node is a voter of every group
@@ -110,16 +119,18 @@ public final class Readiness implements AutoCloseable {
 
     /** The other nodes that may have to answer a request to this one. */
     private Set<String> neededPeers(@Nullable PlacementConfig placement) {
-        Set<String> nodes = new HashSet<>();
-        if (placement != null) {
-            nodes.addAll(placement.hosts().keySet());
-        } else {
-            host.info().groups().stream()
-                    .filter(group -> group.leader().isKnown())
-                    .forEach(group -> nodes.add(group.leader().hostId()));
-        }
+        Set<String> nodes = new TreeSet<>(
+                placement != null
+                        ? placement.hosts().keySet()
+                        : host.addresses().keySet());
         nodes.remove(config.hostId());
         return nodes;
+    }
+
+    private static boolean leadsAGroup(NodeHost host) {
+        return host.info().groups().stream()
+                .anyMatch(group ->
+                        group.groupId() != Placement.METADATA_GROUP && group.replicaRole() == ReplicaRole.LEADER);
     }
 
     /** Why the node cannot serve now, in words; empty when it can. Any thread; does not block. */
@@ -164,11 +175,24 @@ public final class Readiness implements AutoCloseable {
             rebuild.skip();
             return "";
         }
-        Set<String> others = neededPeers(placement);
-        if (local.size() < groups && !others.isEmpty() && others.stream().allMatch(peers::isUnreachable)) {
+        reason = local.stream().filter(group -> group.leader().isKnown()).count() < groups
+                ? forwardingReason(neededPeers(placement))
+                : "";
+        return reason.isEmpty() ? rebuild.reason() : reason;
+    }
+
+    /** Why requests for the groups whose leader this node must look up would fail; empty if no reason is known. */
+    private String forwardingReason(Set<String> others) {
+        if (!others.isEmpty() && others.stream().allMatch(peers::isUnreachable)) {
             return "no other node answers this node" + NETWORK_ADVICE;
         }
-        return rebuild.reason();
+        for (String node : others) {
+            String relay = hiddenLeaders.relayOf(node);
+            if (!relay.isEmpty() && peers.isUnreachable(node)) {
+                return node + " leads groups and answers " + relay + ", but does not answer this node" + NETWORK_ADVICE;
+            }
+        }
+        return "";
     }
 
     private String localReason(List<GroupInfo> local, boolean placed, HostHealth health) {

@@ -1,0 +1,79 @@
+package io.flotilla.example.kv.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.HostCalls;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Finds the nodes that lead a group and answer other nodes, but not this one. It asks them through the other nodes. That
+ * separates a fault of this node's network, which another node can avoid, from a node that is down for all. Thread safe.
+ */
+final class HiddenLeaders {
+    /** Answer: one byte, 1 if the node leads a group that holds keys. */
+    private static final String LEADS = "kv.leads";
+
+    /** Request: a node's id. Answer: that node's answer to {@link #LEADS}. */
+    private static final String RELAY = "kv.leads.relay";
+
+    private static final Duration LEADS_TIMEOUT = Duration.ofMillis(1_500);
+    private static final int MAX_RELAYS = 3;
+
+    private final HostCalls calls;
+    private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
+
+    /** For each silent node, the value of {@link #relayOf}. */
+    private final Map<String, String> relays = new ConcurrentHashMap<>();
+
+    /** Only the polling thread uses it. */
+    private int round;
+
+    /** @param leads whether this node leads a group that holds keys; must not block */
+    HiddenLeaders(HostCalls calls, BooleanSupplier leads) {
+        this.calls = calls;
+        calls.register(
+                LEADS,
+                request -> CompletableFuture.completedFuture(new byte[] {(byte) (leads.getAsBoolean() ? 1 : 0)}));
+        calls.register(RELAY, node -> calls.call(new String(node, UTF_8), LEADS, new byte[0], LEADS_TIMEOUT));
+    }
+
+    /** Asks each silent node through a few of the answering ones, and forgets all other nodes. Does not block. */
+    void poll(List<String> silent, List<String> answering) {
+        relays.keySet().retainAll(silent);
+        round++;
+        for (String node : silent) {
+            if (inFlight.add(node)) {
+                ask(node, answering);
+            }
+        }
+    }
+
+    /** Starts with the relay that worked last, so that the result is stable; the others take turns. */
+    private void ask(String node, List<String> answering) {
+        int last = answering.indexOf(relayOf(node));
+        int first = last >= 0 ? last : round;
+        CompletableFuture<String> found = new CompletableFuture<>();
+        CompletableFuture<?>[] answers = new CompletableFuture<?>[Math.min(MAX_RELAYS, answering.size())];
+        for (int i = 0; i < answers.length; i++) {
+            String relay = answering.get(Math.floorMod(first + i, answering.size()));
+            answers[i] = calls.call(relay, RELAY, node.getBytes(UTF_8), Reachability.PING_TIMEOUT)
+                    .thenAccept(answer -> found.complete(answer[0] == 1 ? relay : ""));
+        }
+        var unusedAll = CompletableFuture.allOf(answers).whenComplete((all, failure) -> found.complete(""));
+        var unused = found.thenAccept(relay -> {
+            relays.put(node, relay);
+            inFlight.remove(node);
+        });
+    }
+
+    /** Returns the node through which {@code node} has answered that it leads a group; empty if there is none. */
+    String relayOf(String node) {
+        return relays.getOrDefault(node, "");
+    }
+}
