@@ -87,8 +87,8 @@ final class ConsistencyChecks {
                                 RetriedProposal.Effect.READ_ONLY)
                         .start(until(deadlineNs).toNanos()))
                 .thenCompose(marked -> {
-                    answers.replaceAll((host, expected) ->
-                            expected.thenCompose(nothing -> hosts.call(host, COLLECT, collect, until(deadlineNs))));
+                    answers.replaceAll((host, expected) -> expected.thenCompose(nothing -> SilenceWatch.watch(
+                            engine, requests, host, hosts.call(host, COLLECT, collect, until(deadlineNs)))));
                     return Futures.settled(answers.values());
                 })
                 .thenApply(all -> report(groupId, answers));

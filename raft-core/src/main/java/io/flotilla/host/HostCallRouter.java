@@ -28,7 +28,7 @@ public final class HostCallRouter implements HostCalls {
     private static final int MAX_REQUEST_BYTES = 1_000_000;
     private static final Pattern NAME = Pattern.compile("[a-z0-9.-]{1,64}");
     /** Only selects the step worker that carries host calls. */
-    private static final long CARRIER_GROUP = Long.MAX_VALUE - 1;
+    static final long CARRIER_GROUP = Long.MAX_VALUE - 1;
 
     private final Engine engine;
     private final RequestAdmission requests;

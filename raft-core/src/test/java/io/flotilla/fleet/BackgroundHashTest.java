@@ -27,6 +27,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Consistency checks of typed state machines, and hashes that take long. A slow hash lets simulated time pass. */
@@ -150,6 +152,26 @@ class BackgroundHashTest {
 
         assertThat(fleet.await(check(1, Duration.ofSeconds(1))).failures()).containsOnlyKeys("h1");
         fleet.write(1);
+    }
+
+    @Test
+    void hostWhoseApplyThreadsAreBusyIsNotTakenForSilent() {
+        start(1, replica -> new Background(total -> stop -> COMMAND), 2);
+        fleet.stage.hang("h2", "hash-0", "hash-1");
+        CompletableFuture<ConsistencyReport> check = check(1, LONG);
+        fleet.stage.runFor(300);
+        fleet.stage.hang(
+                "h2",
+                Stream.concat(
+                                Stream.of("hash-0", "hash-1"),
+                                IntStream.range(0, 8).mapToObj(i -> "apply-" + i))
+                        .toArray(String[]::new));
+        fleet.stage.runFor(20_000);
+        assertThat(check).isNotDone();
+
+        fleet.stage.hang("h2");
+
+        assertThat(fleet.await(check).isConsistent()).isTrue();
     }
 
     private CompletableFuture<ConsistencyReport> queueHash() {

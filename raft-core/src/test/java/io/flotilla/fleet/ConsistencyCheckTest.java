@@ -7,10 +7,14 @@ import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.statemachine.StateMachineKind;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consistency checks, and the calls between hosts that they use. */
 class ConsistencyCheckTest {
@@ -49,6 +53,28 @@ class ConsistencyCheckTest {
         fleet.start(3);
         fleet.stage.runFor(1000);
         assertThat(check(3).isConsistent()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void hostThatGoesSilentInAnyPhaseDelaysTheCheckByAFewSeconds(int silent) {
+        boolean silentWhileCollecting = false;
+        for (int afterMs = 0; afterMs < 150; afterMs += 10) {
+            Fleet hosts = new Fleet(StateMachineKind.ON_DISK).create(1, 3);
+            hosts.stage.setDelays(10);
+            CompletableFuture<ConsistencyReport> check =
+                    hosts.host(4).groups().checkConsistency(1, Duration.ofMinutes(5));
+            hosts.stage.runFor(afterMs);
+            IntStream.rangeClosed(1, 4).filter(other -> other != silent).forEach(other -> hosts.mute(silent, other));
+
+            assertThat(hosts.stage.runUntil(check::isDone, 9_000))
+                    .as("silent after %d ms", afterMs)
+                    .isTrue();
+            assertThat(check.join().hashes()).containsKeys("h2", "h" + (4 - silent));
+            silentWhileCollecting |=
+                    check.join().failures().containsValue("host h" + silent + " has not answered for 3 s");
+        }
+        assertThat(silentWhileCollecting).isTrue();
     }
 
     @Test
