@@ -106,10 +106,11 @@ public final class ClusterAdmin implements AdminService {
     }
 
     @Override
-    public CompletableFuture<ConsistencyReport> check(long group) { // findLeader fails soon if there is no quorum
-        return host.groups()
-                .findLeader(known(group), NodeCalls.TIMEOUT)
-                .thenCompose(leader -> host.groups().checkConsistency(group, CHECK_TIMEOUT));
+    public CompletableFuture<ConsistencyReport> check(long group) {
+        long id = known(group);
+        return QuorumWatch.run(
+                () -> host.groups().findLeader(id, NodeCalls.TIMEOUT),
+                () -> host.groups().checkConsistency(id, CHECK_TIMEOUT));
     }
 
     @Override
