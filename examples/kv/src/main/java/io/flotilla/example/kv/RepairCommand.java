@@ -8,11 +8,13 @@ import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.config.Settings;
 import io.flotilla.example.kv.node.HostWiring;
+import io.flotilla.example.kv.store.KvStoreException;
 import io.flotilla.placement.Placement;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -60,14 +62,17 @@ final class RepairCommand {
             }
             // Nothing is sent: what the node says of TLS does not matter here.
             KvConfig config = KvConfigReader.stopped(Path.of(directory));
+            RepairCheck.requireLogStore(config);
             try (StoppedHost host = StoppedHost.open(HostWiring.host(config))) {
                 out.println("node " + config.hostId() + " of deployment " + config.deployment());
-                return run(host, plans(host, chosen), discard, apply, out);
+                List<RepairPlan> plans = plans(host, chosen);
+                Map<Long, String> damage = discard ? Map.of() : RepairCheck.damage(config, host, plans);
+                return run(host, plans, damage, discard, apply, out);
             }
         } catch (KvConfigException e) {
             e.problems().forEach(problem -> err.println("flotilla-kv repair: " + problem));
             return EXIT_SETTINGS;
-        } catch (FlotillaException e) {
+        } catch (FlotillaException | KvStoreException e) {
             err.println("flotilla-kv repair: " + e.getMessage());
             return EXIT_FAILED;
         }
@@ -96,15 +101,21 @@ final class RepairCommand {
         return chosen == null ? host.plans() : chosen.stream().map(host::plan).toList();
     }
 
-    private static int run(StoppedHost host, List<RepairPlan> plans, boolean discard, boolean apply, PrintStream out) {
+    private static int run(
+            StoppedHost host,
+            List<RepairPlan> plans,
+            Map<Long, String> damage,
+            boolean discard,
+            boolean apply,
+            PrintStream out) {
         int left = 0;
         for (RepairPlan plan : plans) {
-            boolean possible = discard || plan.obstacle() == null;
+            boolean possible = discard || (plan.obstacle() == null && !damage.containsKey(plan.groupId()));
             out.println(
                     discard
                             ? "group " + plan.groupId() + ": delete the local replica (last index " + plan.lastIndex()
                                     + ")"
-                            : plan.toString());
+                            : damage.getOrDefault(plan.groupId(), plan.toString()));
             left += possible ? 0 : 1;
             if (apply && discard) {
                 host.discard(plan.groupId());

@@ -1,8 +1,11 @@
 package io.flotilla.example.kv;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -40,6 +43,37 @@ class StoppedNodeTest extends NodesTestBase {
         TestNodes.Output verify = nodes.cli(1, "verify", dataDir(1));
         assertThat(verify.exitCode()).isEqualTo(1);
         assertThat(verify.out()).contains("state machine data is missing");
+    }
+
+    private String repair(int exitCode, int node) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(bytes, true, UTF_8);
+        assertThat(RepairCommand.run(List.of(dataDir(node), "--apply"), out, out))
+                .as(() -> bytes.toString(UTF_8))
+                .isEqualTo(exitCode);
+        return bytes.toString(UTF_8);
+    }
+
+    @Test
+    void repairRefusesALostFileUnlessTheLogRebuildsIt() throws IOException {
+        Path state = nodes.dataDir(2).resolve("kv/data.mdb");
+        Path log = nodes.dataDir(2).resolve("raft/log/data.mdb");
+        nodes.start(nodes.members(1, 2) + " --groups=1", 1, 2);
+        nodes.fill(1, 10);
+        nodes.assertFilled(2, 10);
+        nodes.stop(1, 2);
+        Files.delete(nodes.dataDir(1).resolve("kv/data.mdb"));
+        assertThat(repair(0, 1)).contains("1 groups repaired");
+        nodes.start("", 1);
+        nodes.assertFilled(1, 10);
+        nodes.stop(1);
+
+        nodes.succeeds(1, "compact", dataDir(2));
+        Files.delete(state);
+        assertThat(repair(1, 2)).contains(state + " is missing", "another node", "0 groups repaired");
+        Files.delete(log);
+        assertThat(repair(1, 2)).contains(log + " is missing");
+        assertThat(List.of(state, log)).noneMatch(Files::exists);
     }
 
     @Test
