@@ -102,6 +102,30 @@ class MonitoringTest extends NodesTestBase {
     }
 
     @Test
+    void consoleSaysWhyAnActionDidNotFinish() throws Exception {
+        require("node");
+        String script = Files.readString(Path.of("src/main/resources/io/flotilla/example/kv/ui/dom.js")) + """
+            const notice = {};
+            globalThis.document = { getElementById: () => notice, createElement: () => ({ append() {} }) };
+            Object.defineProperty(globalThis, 'sessionStorage', { value: { getItem: () => null } });
+            globalThis.confirm = () => true;
+            for (const answer of [
+              async () => ({ ok: true, json: async () => ({ result: 'still leads 2 groups', msg: 'no other voter' }) }),
+              async () => { throw new Error('timeout'); },
+            ]) {
+              globalThis.fetch = answer;
+              await action('Drain', 'Drain n2', '/raft/drain', {}).onclick();
+              console.log(notice.textContent);
+            }
+            """;
+
+        assertThat(run(script, "node", "--input-type=module").lines())
+                .containsExactly(
+                        "Drain n2: still leads 2 groups; no other voter",
+                        "Drain n2: no answer (timeout); it may have been applied");
+    }
+
+    @Test
     void consoleShowsTheClusterAndStoredMarkupAsText() throws Exception {
         require("chromium");
         nodes.start(nodes.members(1) + " --groups=25", 1);

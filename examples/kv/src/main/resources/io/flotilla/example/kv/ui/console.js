@@ -51,7 +51,7 @@ async function poll() {
       byId('sign-in').hidden = false;
       return;
     }
-    showHealth('error', `this node does not answer: ${error.message}`);
+    showHealth('error', `this node ${error.status ? 'cannot report the status' : 'does not answer'}: ${error.message}`);
   }
   setTimeout(poll, POLL_MS);
 }

@@ -16,8 +16,8 @@ export function notify(text) {
   byId('notice').hidden = !text;
 }
 
-/** Returns the result of a request, or throws an error with its HTTP status. */
-export async function call(method, path, parameters = {}) {
+/** Returns the body of a successful response, or throws an error with its HTTP status. */
+async function send(method, path, parameters = {}) {
   const token = sessionStorage.getItem('token');
   const response = await fetch(`${path}?${new URLSearchParams(parameters)}`, {
     method,
@@ -26,16 +26,21 @@ export async function call(method, path, parameters = {}) {
   });
   const body = await response.json();
   if (!response.ok) throw Object.assign(new Error(body.msg), { status: response.status });
-  return body.result;
+  return body;
 }
+
+/** Returns the result of a request, or throws an error with its HTTP status. */
+export const call = async (method, path, parameters) => (await send(method, path, parameters)).result;
 
 /** A button that asks for confirmation, runs an admin action and reports its result. */
 export function action(label, question, path, parameters) {
   const onclick = () => {
     if (!confirm(`${question}?`)) return;
-    call('POST', path, parameters).then(
-      result => notify(`${question}: ${result}`),
-      error => notify(`${question} failed: ${error.message}`));
+    notify(`${question}: waiting for the answer`);
+    return send('POST', path, parameters).then(
+      ({ result, msg }) => notify(`${question}: ${result}${msg ? `; ${msg}` : ''}`),
+      error => notify(error.status ? `${question} failed: ${error.message}` :
+        `${question}: no answer (${error.message}); it may have been applied`));
   };
   return element('button', { onclick, title: question }, label);
 }

@@ -14,6 +14,7 @@ let page = 0;
 function kindOf(replica) {
   if (['down', 'lost', 'failed', 'quarantined'].includes(replica.state)) return 'failed';
   if (replica.move) return replica.move;
+  if (replica.state === 'missing') return 'failed';
   if (replica.state === 'leader') return 'leader';
   return replica.lag > LAGGING_ENTRIES || replica.state === 'installing' ? 'lagging' : 'follower';
 }
