@@ -107,6 +107,7 @@ class MembersTest {
                 .startsWith("409")
                 .contains("add host=ID");
         assertThat(send("n1", "POST", join)).startsWith("202").contains("\"result\":\"waits for n4\"");
+        awaitText("n1", "POST", join, "cannot proceed until n4 is connected", "n4, which reports no replica");
         assertThat(send("n1", "POST", "/raft/key?key=a&val=1")).startsWith("200");
         assertThat(send("n1", "POST", "/raft/join?host=n5&addr=" + addressOf(5)))
                 .startsWith("409")
@@ -288,7 +289,14 @@ class MembersTest {
         List.of("n3", "n2", "n1").forEach(this::stop);
         start("n1");
         start("n2");
-        awaitText("n1", "DELETE", "/raft/del?host=n2", "\"n2 is leaving\"", "hosts: [n3]", "POST /raft/cancel");
+        awaitText(
+                "n1",
+                "DELETE",
+                "/raft/del?host=n2",
+                "\"n2 is leaving\"",
+                "hosts: [n3]",
+                "until a majority of [n1, n3] is connected",
+                "POST /raft/cancel");
     }
 
     private void awaitText(String id, String method, String target, String... parts) {

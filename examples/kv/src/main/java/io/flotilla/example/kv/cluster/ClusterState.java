@@ -113,9 +113,7 @@ record ClusterState(
             groupProblems(groups, problems);
         }
         nodes.forEach(node -> nodeProblems(node, problems));
-        String obstacle = MoveProgress.obstacle(view.groups().stream()
-                .filter(group -> group.isMoving() && !group.leader().isEmpty())
-                .toList());
+        String obstacle = MoveProgress.obstacle(view);
         if (!obstacle.isEmpty()) {
             problems.add(new ClusterStatus.Problem(
                     "warning", "a move is waiting: " + obstacle, "flotilla-kv status --groups lists the moves"));

@@ -15,10 +15,17 @@ public final class MoveProgress {
     /** Returns why the first blocked one of these groups cannot change its members, and what to do; empty if none is blocked. */
     public static String obstacle(List<ClusterView.Group> groups) {
         return groups.stream()
-                .map(MoveProgress::obstacle)
+                .map(group -> obstacle(group))
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse("");
+    }
+
+    /** As {@link #obstacle(List)}, for all groups that have a leader and are changing their members. */
+    public static String obstacle(ClusterView view) {
+        return obstacle(view.groups().stream()
+                .filter(group -> group.isMoving() && !group.leader().isEmpty())
+                .toList());
     }
 
     private static String obstacle(ClusterView.Group group) {

@@ -266,7 +266,7 @@ public final class MemberChanges {
             results.add(askOne(group, change));
         }
         return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-                .handleAsync((all, failure) -> judge(results, change, failure), executor);
+                .handleAsync((all, failure) -> judge(results, change), executor);
     }
 
     private static CompletableFuture<Membership> askOne(long group, Change change) {
@@ -278,15 +278,16 @@ public final class MemberChanges {
     }
 
     /** What counts is what the groups' memberships say, whether or not somebody could wait for it. */
-    private MemberChange judge(
-            List<CompletableFuture<Membership>> results, Change change, @Nullable Throwable failure) {
+    private MemberChange judge(List<CompletableFuture<Membership>> results, Change change) {
         boolean done = true;
         for (int group = 0; group < groups; group++) {
             Progress progress = progressOf(group, results.get(group), change);
             if (progress == Progress.NOT_BEGUN) {
-                String why = failure == null
-                        ? "its leader has not connected to that host yet"
-                        : Failure.ofWrite(failure).message();
+                String why = results.get(group)
+                        .handle((membership, failure) -> failure == null
+                                ? "its leader has not connected to that host yet; check that the host runs at its address"
+                                : Failure.ofWrite(failure).message())
+                        .join();
                 throw new FlotillaException.Unavailable(
                         Outcome.UNKNOWN,
                         "group " + group + " has not started to " + change.words + ": " + why + "; retry the request",

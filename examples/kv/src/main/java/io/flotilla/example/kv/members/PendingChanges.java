@@ -27,13 +27,39 @@ final class PendingChanges {
         String missing = unreachable.isEmpty() ? "" : "; unreachable hosts: " + unreachable;
         for (Membership membership : memberships) {
             if (membership.isJoint()) {
-                return joint(membership) + missing;
+                return joint(membership) + missing + (unreachable.isEmpty() ? "" : "; bring them back");
             }
         }
-        return changes.isEmpty()
-                ? "this node knows of no pending change" + missing
-                : "pending membership change " + changes + missing
-                        + "; wait for it to finish, or cancel it with POST /raft/cancel";
+        if (changes.isEmpty()) {
+            return "this node knows of no pending change" + missing;
+        }
+        String advice = memberships.stream()
+                .filter(Membership::isChanging)
+                .map(membership -> obstacle(membership, unreachable))
+                .filter(text -> !text.isEmpty())
+                .findFirst()
+                .orElse("wait for it to finish");
+        return "pending membership change " + changes + missing + "; " + advice
+                + ", or cancel it with POST /raft/cancel";
+    }
+
+    /** Why the change cannot proceed without the unreachable hosts, and what to do; empty if it can. */
+    private static String obstacle(Membership membership, Set<String> unreachable) {
+        Set<String> voters = new TreeSet<>();
+        for (Member member : membership.members().values()) {
+            if (member.target() != MemberRole.VOTER) {
+                continue;
+            }
+            if (member.role() == MemberRole.LEARNER && unreachable.contains(member.hostId())) {
+                return "it cannot proceed until " + member.hostId()
+                        + " is connected; start that node with --join and check its address";
+            }
+            voters.add(member.hostId());
+        }
+        long connected = voters.stream().filter(id -> !unreachable.contains(id)).count();
+        return 2 * connected > voters.size()
+                ? ""
+                : "it cannot proceed until a majority of " + voters + " is connected; bring back those nodes";
     }
 
     private static String joint(Membership membership) {

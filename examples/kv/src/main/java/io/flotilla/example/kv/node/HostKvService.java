@@ -11,6 +11,7 @@ import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.example.kv.api.OpResult;
 import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.cluster.MoveProgress;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvPage;
@@ -18,6 +19,7 @@ import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvValue;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@link KvService} on a {@link NodeHost}. Any node serves any key. */
 public final class HostKvService implements KvService {
+    private static final Duration OBSERVE_TIMEOUT = Duration.ofSeconds(1);
+
     /** Scans and batches with gets can each hold megabytes, so only this many run at a time. */
     private static final int MAX_LARGE_READS = 32;
 
@@ -117,7 +121,9 @@ public final class HostKvService implements KvService {
 
     @Override
     public CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId) {
-        return change(() -> parts.members.remove(address, hostId), () -> parts.placed.remove(address, hostId));
+        return change(
+                () -> parts.members.remove(address, hostId).thenCompose(this::withObstacle),
+                () -> parts.placed.remove(address, hostId));
     }
 
     @Override
@@ -134,7 +140,20 @@ public final class HostKvService implements KvService {
                     "the first configuration is not stored yet; that needs every node up and upgraded",
                     null);
         }
-        return parts.members.join(address, hostId, store);
+        return parts.members.join(address, hostId, store).thenCompose(this::withObstacle);
+    }
+
+    /** Adds to an unfinished change what only other nodes know, such as a full disk. */
+    private CompletableFuture<MemberChange> withObstacle(MemberChange change) {
+        if (change.state() != MemberChange.State.UNDER_WAY) {
+            return CompletableFuture.completedFuture(change);
+        }
+        return host.placement().observe(OBSERVE_TIMEOUT).handle((view, failure) -> {
+            String obstacle = view == null ? "" : MoveProgress.obstacle(view);
+            return obstacle.isEmpty()
+                    ? change
+                    : MemberChange.underWay(change.words(), change.detail() + ". " + obstacle);
+        });
     }
 
     private CompletableFuture<MemberChange> change(

@@ -24,4 +24,19 @@ class PendingChangesTest {
                 .contains("cannot be cancelled", "both [n1, n2, n3] and [n1, n3]", "unreachable hosts: [n3]")
                 .doesNotContain("/raft/cancel");
     }
+
+    @Test
+    void onlyAChangeThatCanProceedAsksToWait() {
+        TreeMap<Long, Member> members = new TreeMap<>();
+        for (long id = 1; id <= 3; id++) {
+            members.put(id, Member.of("n" + id, MemberRole.VOTER));
+        }
+        members.put(4L, Member.of("n4", MemberRole.LEARNER).withTarget(MemberRole.VOTER));
+        List<Membership> adding = List.of(Membership.of(members, new TreeSet<>(), 4));
+
+        assertThat(PendingChanges.describe(adding, host -> !host.equals("n3"))).contains("wait for it to finish");
+        assertThat(PendingChanges.describe(adding, host -> !host.equals("n4")))
+                .contains("cannot proceed until n4 is connected", "/raft/cancel")
+                .doesNotContain("wait for it");
+    }
 }

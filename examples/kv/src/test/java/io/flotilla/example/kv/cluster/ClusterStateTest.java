@@ -1,0 +1,95 @@
+package io.flotilla.example.kv.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.ReplicaRole;
+import io.flotilla.example.kv.Views;
+import io.flotilla.example.kv.api.NodeReport;
+import io.flotilla.example.kv.config.KvConfig;
+import io.flotilla.example.kv.config.KvConfigException;
+import io.flotilla.example.kv.config.KvConfigReader;
+import io.flotilla.placement.ClusterView;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The problems that the status derives from the nodes' reports. */
+class ClusterStateTest {
+    private static final ClusterView SETTLED = Views.with(Views.voter("n3", ReplicaRole.FOLLOWER));
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init") // set by JUnit before each test
+    Path directory;
+
+    /** Returns the problems that n1 shows, each as "severity: message -> remedy". */
+    private List<String> problems(ClusterView view, Set<String> drained) throws KvConfigException {
+        KvConfig settings = KvConfigReader.read(
+                List.of("--host.id=n1", "--data.dir=" + directory, "--members=n1=127.0.0.1:7001", "--groups=1"));
+        Map<String, CompletableFuture<NodeReport>> reports = new TreeMap<>();
+        view.hosts()
+                .forEach((id, host) -> reports.put(
+                        id,
+                        host.up()
+                                ? CompletableFuture.completedFuture(new NodeReport(
+                                        "", "", 0, "", "", drained.contains(id), List.of(), 0, 0, Map.of()))
+                                : CompletableFuture.failedFuture(
+                                        new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "down", null))));
+        return new ClusterState(settings, null, view, reports, Map.of())
+                .status().problems().stream()
+                        .map(problem -> problem.severity() + ": " + problem.message() + " -> " + problem.remedy())
+                        .toList();
+    }
+
+    @Test
+    void settledClusterAndAMoveThatProceedsAreNoProblem() throws KvConfigException {
+        assertThat(problems(SETTLED, Set.of())).isEmpty();
+        assertThat(problems(Views.with(Views.leaving("n3"), Views.joining("n4", "")), Set.of()))
+                .isEmpty();
+    }
+
+    @Test
+    void blockedMoveNamesItsCause() throws KvConfigException {
+        assertThat(problems(Views.with(Views.leaving("n3"), Views.joining("n4", "the disk is full")), Set.of()))
+                .singleElement()
+                .asString()
+                .startsWith("warning: a move is waiting: group 0 waits for n4: the disk is full");
+    }
+
+    @Test
+    void missingAndLostReplicasAreReported() throws KvConfigException {
+        assertThat(problems(Views.with(Views.voter("n3", null)), Set.of()))
+                .singleElement()
+                .asString()
+                .startsWith("warning: 1 of 1 groups have a replica that its node does not run: 0");
+        assertThat(problems(Views.with(Views.lost("n3")), Set.of()))
+                .singleElement()
+                .asString()
+                .contains("have lost a replica with its disk", "--join");
+    }
+
+    @Test
+    void drainedNodeReportsWhetherItStillLeads() throws KvConfigException {
+        assertThat(problems(SETTLED, Set.of("n1", "n2")))
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("n1 is drained and still leads 1 groups"),
+                        second -> assertThat(second).contains("n2 is drained and leads no group", "--undo n2"));
+    }
+
+    @Test
+    void isolatedNodeFirstWarnsOfItsOwnView() throws KvConfigException {
+        SortedMap<String, ClusterView.Host> hosts = new TreeMap<>(SETTLED.hosts());
+        hosts.replaceAll((id, host) -> id.equals("n1") ? host : ClusterView.Host.down(Duration.ZERO));
+
+        assertThat(problems(new ClusterView(hosts, SETTLED.groups()), Set.of()).get(0))
+                .contains("error: n1 reaches no other node", "ask another node");
+    }
+}
