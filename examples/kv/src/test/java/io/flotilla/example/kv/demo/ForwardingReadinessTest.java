@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class ForwardingReadinessTest {
     private static final List<String> IDS = List.of("n1", "n2", "n3", "n4");
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test
