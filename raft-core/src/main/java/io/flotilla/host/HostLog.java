@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import io.flotilla.placement.Placement;
 import io.flotilla.HostListener;
 import io.flotilla.LeaderInfo;
 import io.flotilla.replica.ReplicaStatus;
@@ -158,9 +159,13 @@ public final class HostLog implements HostListener {
     }
 
     private static String named(SortedSet<Long> groups) {
-        String some = groups.stream().limit(NAMED).map(String::valueOf).collect(Collectors.joining(", "));
+        String some = groups.stream().limit(NAMED).map(HostLog::name).collect(Collectors.joining(", "));
         return (groups.size() == 1 ? "group " : groups.size() + " groups: ")
                 + some
                 + (groups.size() > NAMED ? ", …" : "");
+    }
+
+    private static String name(long group) {
+        return group == Placement.METADATA_GROUP ? "metadata" : Long.toString(group);
     }
 }

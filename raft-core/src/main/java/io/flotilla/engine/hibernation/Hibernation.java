@@ -135,7 +135,8 @@ public final class Hibernation implements SleepPolicy {
             return;
         }
         List<Long> partners = partnersOf(leader);
-        if (partners == null || !allHostsHibernate(leader)) {
+        // A member that is only late would get a notice, and start an election before its request for heartbeats arrives.
+        if (partners == null || !allHostsHibernate(leader) || losses.hasSlowMember(leader, partners)) {
             return;
         }
         List<String> hosts = new ArrayList<>(0);

@@ -1,5 +1,6 @@
 package io.flotilla.engine.hibernation;
 
+import java.util.List;
 import io.flotilla.codec.HostRequest.Echo;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -97,6 +98,22 @@ public final class LossDetector {
         long extraNs = Math.min(2 * peer.roundTripNs, MAX_EXTRA_TIMEOUTS * timeoutNs);
         long waitingSinceNs = Math.max(suspect.unansweredNs, peer.repliedNs + extraNs);
         return !isUnanswered(suspect) || nowNs - timers.backlogNs() - waitingSinceNs >= timeoutNs;
+    }
+
+    /** Whether a member other than {@code except} is on a host whose latest echo returned recently, but slowly. */
+    boolean hasSlowMember(Replica leader, List<Long> except) {
+        long timeoutNs = leader.electionTimeoutNs();
+        for (Map.Entry<String, Peer> each : peers.entrySet()) {
+            Peer peer = each.getValue();
+            if (peer.roundTripNs >= timeoutNs / 2
+                    && timers.protocolNowNs() - peer.repliedNs < (1 + MAX_EXTRA_TIMEOUTS) * timeoutNs) {
+                long member = leader.memberOn(each.getKey());
+                if (member != 0 && !except.contains(member)) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private static boolean isUnanswered(Suspect suspect) {

@@ -14,28 +14,26 @@ import org.jspecify.annotations.Nullable;
  * Admits the requests in a step worker's inbox at the rate at which they finish. Owned by the step worker.
  *
  * <p>Only so many groups work on requests at a time, so under overload the backlog stays here. The queues that the
- * protocol shares, in the network and before the log store, stay short. A group's slot ends when it has applied something
- * or has nothing in progress. It also expires, so that groups without a quorum do not block the others.
+ * protocol shares, in the network and before the log store, stay short. See {@link AdmissionSlots}.
  *
  * <p>Once requests have waited for {@link #OVERLOAD_NS}, the worker queues only as many as it starts in a second, and refuses
- * the rest. It always has room for one request per replica.
+ * the rest. It has room for one request per replica, unless starting those would take over {@link #MAX_QUEUE_SECONDS}.
  */
 public final class Admission {
-    /** A slot expires at the end of the period after the one in which it was taken. */
+    /** The interval at which the rate and the limit are updated. */
     private static final long PERIOD_NS = 250_000_000L;
-
-    /** All slots expire if they are taken and no group finishes for this long. */
-    private static final long STUCK_NS = 50_000_000L;
 
     private static final long OVERLOAD_NS = 500_000_000L;
     private static final int PERIODS_PER_SECOND = 4;
     private static final int MAX_QUEUE = 1 << 17;
+    private static final int MAX_QUEUE_SECONDS = 3;
 
     private record Queued(Request request, long sinceNs) {}
 
     private final Inbox inbox;
     private final Timers timers;
     private final int maxInProgress;
+    private final AdmissionSlots slots;
     /** The requests that had to wait. They leave the inbox, so that their timeouts run and are checked. */
     private final ArrayDeque<Queued> backlog = new ArrayDeque<>();
     /** No request in the backlog has an earlier deadline. */
@@ -43,13 +41,7 @@ public final class Admission {
     /** The number of waiting requests at which proposals and reads are refused. */
     private int limit = MAX_QUEUE;
 
-    private int period = 1;
     private long periodStartNs;
-    private int slotsOfThisPeriod;
-    private int slotsOfLastPeriod;
-
-    /** The protocol time at which a slot was last free or freed. */
-    private long progressNs;
 
     /** The proposals of other hosts in the inbox. */
     private int forwarded;
@@ -63,12 +55,13 @@ public final class Admission {
         this.inbox = inbox;
         this.timers = timers;
         this.maxInProgress = maxInProgress;
+        this.slots = new AdmissionSlots(timers, maxInProgress);
         this.periodStartNs = timers.nowNs();
     }
 
     /** The groups that hold a slot. */
     int inProgress() {
-        return slotsOfThisPeriod + slotsOfLastPeriod;
+        return slots.taken();
     }
 
     /** The number of requests that wait for their admission. */
@@ -144,49 +137,28 @@ public final class Admission {
 
     /** The replica has been given a request. */
     public void onRequest(Replica replica) {
-        if (replica.slotPeriod == 0) {
-            replica.slotPeriod = period;
-            replica.slotIndex = replica.appliedIndex();
-            slotsOfThisPeriod++;
-        }
+        slots.take(replica);
     }
 
     void onActed(Replica replica) {
-        if (replica.slotPeriod != 0
-                && (replica.appliedIndex() > replica.slotIndex || !replica.hasRequestsInProgress())) {
-            slotsOfThisPeriod -= replica.slotPeriod == period ? 1 : 0;
-            slotsOfLastPeriod -= nextPeriod(replica.slotPeriod) == period ? 1 : 0;
-            replica.slotPeriod = 0;
-            progressNs = timers.protocolNowNs();
-        }
+        slots.freeIfDone(replica);
     }
 
     /** Expires slots and updates the limit of the inbox. Call at the start of each iteration. */
     public void beginTurn(int replicas) {
-        if (inProgress() < maxInProgress) {
-            progressNs = timers.protocolNowNs();
-        } else if (timers.protocolNowNs() - progressNs >= STUCK_NS) {
-            progressNs = timers.protocolNowNs();
-            expireOlderSlots();
-            expireOlderSlots();
-        }
+        slots.expire();
         long elapsedNs = timers.nowNs() - periodStartNs;
         if (elapsedNs < PERIOD_NS) {
             return;
         }
         periodStartNs = timers.nowNs();
-        expireOlderSlots();
         rate = (rate + (taken - takenBeforePeriod) * PERIOD_NS / elapsedNs) / 2;
         takenBeforePeriod = taken;
         if (waitNs() >= OVERLOAD_NS) {
-            limit = (int) Math.min(MAX_QUEUE, Math.max(Math.max(maxInProgress, replicas), rate * PERIODS_PER_SECOND));
+            long perSecond = rate * PERIODS_PER_SECOND;
+            long wanted = Math.max(perSecond, Math.min(replicas, perSecond * MAX_QUEUE_SECONDS));
+            limit = (int) Math.min(MAX_QUEUE, Math.max(maxInProgress, wanted));
         }
-    }
-
-    private void expireOlderSlots() {
-        period = nextPeriod(period);
-        slotsOfLastPeriod = slotsOfThisPeriod;
-        slotsOfThisPeriod = 0;
     }
 
     /** Takes over the requests that have to wait. Call after the last {@link #take} of an iteration. */
@@ -214,9 +186,5 @@ public final class Admission {
     public void end(FlotillaException cause) {
         backlog.forEach(queued -> queued.request.future().completeExceptionally(cause));
         backlog.clear();
-    }
-
-    private static int nextPeriod(int after) {
-        return after == Integer.MAX_VALUE ? 1 : after + 1;
     }
 }
