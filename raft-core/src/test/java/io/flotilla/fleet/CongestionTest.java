@@ -15,18 +15,36 @@ import org.junit.jupiter.api.Test;
 class CongestionTest {
     private static final int PACED_ROUNDS = 4;
 
-    private static final InternalLimits FEW_ROUNDS = new InternalLimits(
-            PRODUCTION.maxMessageBytes(),
-            PRODUCTION.maxSessions(),
-            PACED_ROUNDS,
-            PRODUCTION.groupsInProgress(),
-            PRODUCTION.manyAwake(),
-            PRODUCTION.logBlocks(),
-            PRODUCTION.maxLogBytes(),
-            true);
+    private long writes;
 
-    private static void keepWriting(NodeHost host, long group) {
-        var unused = host.propose(group, COMMAND, TIMEOUT).thenRun(() -> keepWriting(host, group));
+    private static InternalLimits limits(int pacedRounds, int groupsInProgress) {
+        return new InternalLimits(
+                PRODUCTION.maxMessageBytes(),
+                PRODUCTION.maxSessions(),
+                pacedRounds,
+                groupsInProgress,
+                PRODUCTION.manyAwake(),
+                PRODUCTION.logBlocks(),
+                PRODUCTION.maxLogBytes(),
+                true);
+    }
+
+    private void keepWriting(NodeHost host, long group) {
+        var unused = host.propose(group, COMMAND, TIMEOUT).thenRun(() -> {
+            writes++;
+            keepWriting(host, group);
+        });
+    }
+
+    /** Makes h1 the leader of all groups, and returns it. */
+    private static NodeHost leadAll(ManyGroups groups) {
+        NodeHost host = groups.stage.host("h1");
+        List<? extends CompletableFuture<?>> transfers = groups.ids()
+                .mapToObj(group -> host.transferLeadership(group, 1, TIMEOUT))
+                .toList();
+        groups.until(() -> transfers.stream().allMatch(CompletableFuture::isDone), 11_000);
+        assertThat(groups.ids()).allMatch(group -> host.leader(group).replicaId() == 1);
+        return host;
     }
 
     /** Delays grow by 20 ms in every 50 ms, so pulses keep arriving. */
@@ -67,11 +85,10 @@ class CongestionTest {
     @Test
     void manyLeadersRepeatUnansweredHeartbeatsAtABoundedRate() {
         int count = 300;
-        ManyGroups groups = new ManyGroups(count, FEW_ROUNDS);
-        groups.until(groups.stage.host("h2").drain(TIMEOUT)::isDone, 11_000);
-        groups.until(groups.stage.host("h3").drain(TIMEOUT)::isDone, 11_000);
+        ManyGroups groups = new ManyGroups(count, limits(PACED_ROUNDS, PRODUCTION.groupsInProgress()));
+        NodeHost leader = leadAll(groups);
         groups.stage.setDelays(100);
-        groups.ids().forEach(group -> keepWriting(groups.stage.host("h1"), group));
+        groups.ids().forEach(group -> keepWriting(leader, group));
         groups.stage.runFor(2_000);
         groups.stage.setCut("h2", "h1", true);
         groups.stage.setCut("h3", "h1", true);
@@ -83,6 +100,50 @@ class CongestionTest {
         // Two rounds per group, then paced ones; each is a heartbeat to two members. Stepping down sends two notices.
         assertThat(sent(groups) - before).isLessThan(count * (2 * 2 + 2) + 20 * (2 * PACED_ROUNDS * 2 + 10));
         assertAllServe(groups);
+    }
+
+    /** A write takes 200 ms, so no group finishes for much longer than the least time after which slots expire. */
+    @Test
+    void slowGroupsKeepTheirAdmissionSlots() {
+        int slots = 50;
+        ManyGroups groups = new ManyGroups(200, limits(PRODUCTION.pacedRounds(), slots));
+        NodeHost leader = leadAll(groups);
+        groups.stage.setDelays(100);
+        groups.ids().forEach(group -> keepWriting(leader, group));
+        groups.stage.runFor(3_000);
+        long before = writes;
+
+        groups.stage.runFor(4_000);
+
+        assertThat(writes - before).as("20 round trips").isBetween(15L * slots, 21L * slots);
+    }
+
+    /** h1 and h2 commit without h3, which answers later and later, and misses the last append of each group. */
+    @Test
+    void idleLeadersDoNotSleepWithoutAMemberThatIsOnlyLate() {
+        ManyGroups groups = new ManyGroups(30, PRODUCTION);
+        NodeHost leader = leadAll(groups);
+        groups.stage.runFor(1_000);
+        long campaigns = groups.counter("campaigns");
+        for (int delayMs = 0; delayMs <= 3_000; delayMs += 150) {
+            groups.stage.setDelay("h3", "h1", delayMs);
+            writeToAll(groups, leader);
+            groups.stage.runFor(500);
+        }
+        groups.stage.setCut("h1", "h3", true);
+        writeToAll(groups, leader);
+        groups.stage.runFor(50);
+        groups.stage.setCut("h1", "h3", false);
+
+        groups.stage.runFor(15_000);
+
+        assertThat(groups.counter("campaigns")).isEqualTo(campaigns);
+    }
+
+    private static void writeToAll(ManyGroups groups, NodeHost host) {
+        groups.ids().forEach(group -> {
+            var unused = host.propose(group, COMMAND, TIMEOUT);
+        });
     }
 
     private static long sent(ManyGroups groups) {

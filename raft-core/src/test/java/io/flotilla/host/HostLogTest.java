@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import io.flotilla.placement.Placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -67,6 +68,34 @@ class HostLogTest {
         assertThat(lines.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .containsExactly("cannot serve group 1; without a leader");
+    }
+
+    @Test
+    void startOfManyGroupsMayPauseForLonger() {
+        HostLog log = new HostLog("h1", 0);
+        ReplicaStatus leaderless = groups(0).values().iterator().next();
+        for (long group = 1; group <= 50_000; group++) {
+            log.onStatus(group, leaderless, 0);
+        }
+        log.write(TimeUnit.SECONDS.toNanos(10), groups(0));
+        assertThat(lines.list).isEmpty();
+
+        log.write(TimeUnit.SECONDS.toNanos(14), groups(0));
+
+        assertThat(lines.list).singleElement().asString().contains("cannot serve 50000 groups");
+    }
+
+    @Test
+    void metadataGroupIsNamed() {
+        HostLog log = new HostLog("h1", 0);
+        log.onReplicaRemoved(1, 1);
+        log.onReplicaRemoved(Placement.METADATA_GROUP, 1);
+
+        log.write(TimeUnit.SECONDS.toNanos(1), Map.of());
+
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .containsExactly("this host was removed from 2 groups: 1, metadata");
     }
 
     /** Group 1 has no leader, the others have this one; 0 for none. */
