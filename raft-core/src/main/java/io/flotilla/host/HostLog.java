@@ -1,8 +1,8 @@
 package io.flotilla.host;
 
-import io.flotilla.placement.Placement;
 import io.flotilla.HostListener;
 import io.flotilla.LeaderInfo;
+import io.flotilla.placement.Placement;
 import io.flotilla.replica.ReplicaStatus;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -140,8 +140,7 @@ public final class HostLog implements HostListener {
                 break;
             }
             // The first elections of many groups are paced. That is no problem as long as they progress.
-            if (served.contains(oldest.getKey())
- || paused || nowNs - oldest.getValue() >= startNs) {
+            if (served.contains(oldest.getKey()) || paused || nowNs - oldest.getValue() >= startNs) {
                 waiting.add(oldest.getKey());
                 it.remove();
             }

@@ -122,7 +122,7 @@ final class Leader extends Role {
     Support.Heartbeats heartbeats() {
         return changing || raft().transferTarget() != 0 || !supported
                 ? Support.Heartbeats.REGULAR
-                : Supporters.heartbeats(replication);
+                : Supporters.heartbeats(replication, raft().replicas());
     }
 
     /** The quorum check pauses while the supporters are a quorum, and then starts with a whole timeout. */

@@ -118,6 +118,12 @@ public final class Support {
                 : 0;
     }
 
+    /** Whether a member has not been heard since this leader's last heartbeat round to it. */
+    public boolean owesRound(long member) {
+        Progress progress = progress(member);
+        return progress != null && progress.unansweredRounds() > 0;
+    }
+
     private @Nullable Progress progress(long member) {
         return raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
     }

@@ -2,6 +2,7 @@ package io.flotilla.raft;
 
 import io.flotilla.raft.Support.Heartbeats;
 import io.flotilla.raft.Support.Liveness;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** What the {@link Support} of all members adds up to for a leader. */
@@ -10,27 +11,35 @@ final class Supporters {
 
     /** Whether the leader and its supporters are a quorum, so that it needs no quorum check. */
     static boolean areQuorum(Replication replication, Replicas replicas) {
-        @Nullable Progress[] progresses = replication.progresses();
-        boolean[] supports = new boolean[progresses.length];
-        for (int i = 0; i < supports.length; i++) {
-            Progress progress = progresses[i];
-            supports[i] = progress == null || progress.liveness() == Liveness.PULSES;
-        }
-        return Quorum.active(supports, replicas.incoming(), replicas.outgoing());
+        return isQuorum(replication, replicas, progress -> progress.liveness() == Liveness.PULSES);
     }
 
-    /** The heartbeats that the members need. */
-    static Heartbeats heartbeats(Replication replication) {
+    private static boolean isQuorum(Replication replication, Replicas replicas, Predicate<Progress> counts) {
+        @Nullable Progress[] progresses = replication.progresses();
+        boolean[] counted = new boolean[progresses.length];
+        for (int i = 0; i < counted.length; i++) {
+            Progress progress = progresses[i];
+            counted[i] = progress == null || counts.test(progress);
+        }
+        return Quorum.active(counted, replicas.incoming(), replicas.outgoing());
+    }
+
+    /** The heartbeats that the members need. A probe that commits are waiting for is not paced. */
+    static Heartbeats heartbeats(Replication replication, Replicas replicas) {
         Heartbeats needed = Heartbeats.NONE;
+        boolean probesSupporter = false;
         for (Progress progress : replication.progresses()) {
             if (progress != null && progress.needsRounds()) {
                 if (progress.liveness() == Liveness.HEARTBEATS) {
                     return Heartbeats.REGULAR;
                 }
                 needed = Heartbeats.PACED;
+                probesSupporter |= progress.liveness() == Liveness.PULSES && progress.state() == Progress.State.PROBE;
             }
         }
-        return needed;
+        return probesSupporter && !isQuorum(replication, replicas, each -> each.state() != Progress.State.PROBE)
+                ? Heartbeats.REGULAR
+                : needed;
     }
 
     /** The fewest rounds that any recipient of the next one has left unanswered; 0 if it has no recipient. */

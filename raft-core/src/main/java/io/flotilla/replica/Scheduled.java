@@ -50,6 +50,9 @@ public abstract class Scheduled {
     /** Its applied index when it took that slot. */
     public long slotIndex;
 
+    /** The protocol time of its last heartbeat round. */
+    public long roundNs;
+
     /** The protocol time at which it took its admission slot. */
     public long slotSinceNs;
 

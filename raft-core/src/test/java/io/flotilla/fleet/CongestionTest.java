@@ -77,7 +77,8 @@ class CongestionTest {
         groups.stage.runFor(10_000);
 
         assertThat(groups.counter("campaigns")).isEqualTo(campaigns);
-        assertThat(groups.ids()).allMatch(group -> groups.stage.host("h1").leader(group).isKnown());
+        assertThat(groups.ids())
+                .allMatch(group -> groups.stage.host("h1").leader(group).isKnown());
         assertAllServe(groups);
     }
 

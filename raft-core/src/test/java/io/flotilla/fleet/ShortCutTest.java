@@ -9,6 +9,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.engine.runtime.InternalLimits;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Recovery from a short cut must not wait for paced heartbeats. In each test h1 leads all groups, and h3 is down. */
@@ -46,6 +47,7 @@ class ShortCutTest {
 
     /** The followers never see the lost entries, so they do not ask for heartbeats. Uses the production limits. */
     @Test
+    @Tag("long")
     void groupsCommitSoonAfterAConnectionReset() {
         ManyGroups groups = ledByOneHost(15_000, PRODUCTION);
         NodeHost host = groups.stage.host("h1");
@@ -66,7 +68,9 @@ class ShortCutTest {
         long healedMs = groups.stage.nowMs();
         groups.until(() -> writes.stream().allMatch(CompletableFuture::isDone), 11_000);
 
-        assertThat(groups.stage.nowMs() - healedMs).as("ms until the last write").isLessThan(3_000);
+        assertThat(groups.stage.nowMs() - healedMs)
+                .as("ms until the last write")
+                .isLessThan(3_000);
         assertThat(writes).noneMatch(CompletableFuture::isCompletedExceptionally);
     }
 

@@ -59,7 +59,9 @@ class SlowHostTest {
         }
         groups.until(() -> independent.stream().allMatch(CompletableFuture::isDone), 11_000);
 
-        assertThat(independent.stream().filter(CompletableFuture::isCompletedExceptionally).count())
+        assertThat(independent.stream()
+                        .filter(CompletableFuture::isCompletedExceptionally)
+                        .count())
                 .as("failed reads among %d for groups that h1 or h2 leads", independent.size())
                 .isZero();
     }

@@ -1,6 +1,5 @@
 package io.flotilla.host;
 
-import io.flotilla.placement.Placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -10,6 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.model.Membership;
+import io.flotilla.placement.Placement;
 import io.flotilla.replica.ReplicaStatus;
 import java.util.Map;
 import java.util.TreeMap;

@@ -95,8 +95,8 @@ public final class Hibernation implements SleepPolicy {
     }
 
     @Override
-    public boolean allMaySupport(Replica leader) {
-        return agreements.isPossibleWithAll(leader);
+    public boolean mayDelayRound(Replica leader) {
+        return agreements.isPossibleWithAll(leader) && !losses.isRoundLost(leader);
     }
 
     /** Lets a replica without heartbeats sleep if it is idle. Returns the protocol time of the next call that it needs. */
@@ -135,7 +135,8 @@ public final class Hibernation implements SleepPolicy {
             return;
         }
         List<Long> partners = partnersOf(leader);
-        // A member that is only late would get a notice, and start an election before its request for heartbeats arrives.
+        // A member that is only late would get a notice, and start an election before its request for heartbeats
+        // arrives.
         if (partners == null || !allHostsHibernate(leader) || losses.hasSlowMember(leader, partners)) {
             return;
         }

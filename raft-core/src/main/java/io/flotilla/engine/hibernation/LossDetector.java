@@ -1,6 +1,5 @@
 package io.flotilla.engine.hibernation;
 
-import java.util.List;
 import io.flotilla.codec.HostRequest.Echo;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -11,8 +10,10 @@ import io.flotilla.raft.Support;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a lost message from a long queue, for members that get no heartbeats. Owned by the step worker.
@@ -40,6 +41,14 @@ public final class LossDetector {
         long repliedNs = Long.MIN_VALUE;
         /** How long that echo took. */
         long roundTripNs;
+        /** A leader that waits to learn whether its heartbeat was lost; null if none has asked in this interval. */
+        @Nullable
+        Replica asker;
+
+        /** Whether an echo that was sent after that time has returned. */
+        boolean hasEchoedSince(long timeNs) {
+            return repliedNs - roundTripNs > timeNs;
+        }
     }
 
     private final ActiveReplicas groups;
@@ -59,7 +68,7 @@ public final class LossDetector {
 
     boolean hasSuspects() {
         for (Peer peer : peers.values()) {
-            if (!peer.suspects.isEmpty()) {
+            if (!peer.suspects.isEmpty() || peer.asker != null) {
                 return true;
             }
         }
@@ -79,6 +88,20 @@ public final class LossDetector {
         }
     }
 
+    /** Whether a later echo has overtaken the leader's last heartbeat to some member. Until then, echoes are sent. */
+    boolean isRoundLost(Replica leader) {
+        for (long member : leader.raft().membership().members().keySet()) {
+            if (leader.raft().support().owesRound(member)) {
+                Peer peer = peers.computeIfAbsent(leader.hostOf(member), host -> new Peer());
+                if (peer.hasEchoedSince(leader.roundNs)) {
+                    return true;
+                }
+                peer.asker = leader;
+            }
+        }
+        return false;
+    }
+
     /** Sends the echoes of one heartbeat interval. */
     void beat() {
         long nowNs = timers.protocolNowNs();
@@ -86,9 +109,10 @@ public final class LossDetector {
             while (!peer.suspects.isEmpty() && isSettled(peer.suspects.element(), peer, nowNs)) {
                 resolve(peer.suspects.remove());
             }
-            if (!peer.suspects.isEmpty()) {
-                long groupId = peer.suspects.element().leader.key().groupId();
-                outbound.send(host, new Echo(nowNs, groupId, false));
+            Replica leader = peer.suspects.isEmpty() ? peer.asker : peer.suspects.element().leader;
+            peer.asker = null;
+            if (leader != null) {
+                outbound.send(host, new Echo(nowNs, leader.key().groupId(), false));
             }
         });
     }

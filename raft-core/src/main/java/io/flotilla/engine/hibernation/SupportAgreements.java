@@ -1,6 +1,5 @@
 package io.flotilla.engine.hibernation;
 
-import io.flotilla.model.Member;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostMessage.Support.Step;
@@ -9,6 +8,7 @@ import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;

@@ -1,9 +1,9 @@
 package io.flotilla.engine.lifecycle;
 
-import io.flotilla.raft.RoleKind;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;
 import io.flotilla.spi.Transport;
@@ -37,6 +37,7 @@ public final class RemovalProbe {
     /** After a start of many groups, questions from all of them would delay their elections. */
     private boolean awaitsFirstElection(Replica replica) {
         return groups.areManyAwake()
+                && !replica.sleep().used
                 && replica.raft().role() == RoleKind.FOLLOWER
                 && replica.raft().nextDeadlineNs() != Long.MAX_VALUE;
     }

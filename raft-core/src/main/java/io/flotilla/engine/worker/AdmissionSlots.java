@@ -19,11 +19,16 @@ final class AdmissionSlots {
     /** Neither time grows beyond this. */
     private static final long MAX_PATIENCE_NS = 1_000_000_000L;
 
-    /** Both are this multiple of the usual duration. */
-    private static final int PATIENCE_FACTOR = 4;
+    /** Both are this multiple of {@link #durationNs}. */
+    private static final int PATIENCE_FACTOR = 6;
 
-    /** The weight of the past in the moving average of the duration. */
-    private static final int SMOOTHING = 256;
+    /** A longer duration raises the estimate by this part of itself, plus {@link #MIN_STEP_NS}. */
+    private static final int STEP_DIVISOR = 128;
+
+    private static final long MIN_STEP_NS = 50_000L;
+
+    /** A shorter duration lowers it by this many steps, so that it settles where an eighth of the durations are shorter. */
+    private static final int STEPS_DOWN = 7;
 
     private final Timers timers;
     private final int count;
@@ -36,7 +41,7 @@ final class AdmissionSlots {
     /** When a slot was last free or freed. All times here are protocol times. */
     private long progressNs;
 
-    /** How long a group takes to finish, as a moving average. */
+    /** How long the fastest groups take to finish. Overload slows all groups, but a slow host only some. */
     private long durationNs;
 
     AdmissionSlots(Timers timers, int count) {
@@ -69,8 +74,15 @@ final class AdmissionSlots {
         replica.slotPeriod = 0;
         progressNs = timers.protocolNowNs();
         if (replica.raft().leaderId() != 0) { // otherwise its requests have failed, which says nothing about the load
-            durationNs += (Math.min(progressNs - replica.slotSinceNs, MAX_PATIENCE_NS) - durationNs) / SMOOTHING;
+            estimate(progressNs - replica.slotSinceNs);
         }
+    }
+
+    private void estimate(long sampleNs) {
+        long stepNs = durationNs / STEP_DIVISOR + MIN_STEP_NS;
+        durationNs = sampleNs > durationNs
+                ? Math.min(durationNs + stepNs, MAX_PATIENCE_NS)
+                : Math.max(durationNs - STEPS_DOWN * stepNs, sampleNs);
     }
 
     /** Call at the start of each iteration. */

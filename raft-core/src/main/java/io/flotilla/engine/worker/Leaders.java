@@ -76,7 +76,7 @@ public final class Leaders {
     }
 
     /**
-     * Rounds that only repeat unanswered ones are limited, and served in turn. Otherwise their number would grow with the
+     * Rounds that repeat one that may still be queued are limited, and served in turn. Otherwise their number would grow with the
      * round-trip time, and a long queue between two hosts would keep itself long.
      */
     private void beatRegular() {
@@ -97,7 +97,7 @@ public final class Leaders {
     private boolean isRepeating(Replica leader) {
         return sendsFewer
                 && leader.raft().support().unansweredRounds() >= UNPACED_ROUNDS
-                && groups.policy().allMaySupport(leader);
+                && groups.policy().mayDelayRound(leader);
     }
 
     private void beatPaced() {
@@ -120,6 +120,7 @@ public final class Leaders {
 
     private void sendRound(Replica leader) {
         groups.input(leader, HEARTBEAT_DUE);
+        leader.roundNs = timers.protocolNowNs();
         // Only a whole timeout of silence starts an election, so an idle leader sends three rounds in that time.
         leader.rest(timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs());
         groups.policy().onHeartbeat(leader);

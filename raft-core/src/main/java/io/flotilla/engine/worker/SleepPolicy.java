@@ -21,8 +21,8 @@ public interface SleepPolicy {
     /** A supporting member has not answered a leader for a while. */
     default void onUnanswered(Replica leader) {}
 
-    /** Whether all members of a leader can rely on pulses, so that they do not need a steady stream of heartbeats. */
-    default boolean allMaySupport(Replica leader) {
+    /** Whether the next round of a leader may wait, because its last one may still be queued on the way to its members. */
+    default boolean mayDelayRound(Replica leader) {
         return false;
     }
 
