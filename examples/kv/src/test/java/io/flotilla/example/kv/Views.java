@@ -17,6 +17,10 @@ public final class Views {
     public static final PlacementConfig CONFIG =
             PlacementConfig.of(0, 1, 3, forEachNode(new PlacementConfig.Host("", "", false)));
 
+    /** {@link #CONFIG} with {@code maxMoves} 0. */
+    public static final PlacementConfig PAUSED =
+            CONFIG.withBalancing(new PlacementConfig.Balancing(0, 1, 1, Duration.ZERO));
+
     private Views() {}
 
     private static <T> SortedMap<String, T> forEachNode(T value) {

@@ -28,6 +28,14 @@ public final class MoveProgress {
                 .toList());
     }
 
+    /** As {@link #obstacle(List)}; otherwise, whether the configuration keeps the moves of these groups from starting. */
+    public static String obstacle(PlacementConfig config, List<ClusterView.Group> groups) {
+        String obstacle = obstacle(groups);
+        return obstacle.isEmpty() && config.balancing().maxMoves() == 0
+                ? "new moves are paused; set balancing.maxMoves above 0 with flotilla-kv config --file"
+                : obstacle;
+    }
+
     private static String obstacle(ClusterView.Group group) {
         String name = group.groupId() == Placement.METADATA_GROUP ? "the metadata group" : "group " + group.groupId();
         if (group.leader().isEmpty()) {
@@ -57,7 +65,7 @@ public final class MoveProgress {
             return "no group reports a replica on it; waiting for the metadata group to remove it from the configuration";
         }
         String left = "it is still a member of " + held.size() + " groups; ";
-        String obstacle = obstacle(held);
+        String obstacle = obstacle(config, held);
         long moving = held.stream().filter(ClusterView.Group::isMoving).count();
         if (moving == 0
                 && obstacle.isEmpty()
@@ -76,7 +84,7 @@ public final class MoveProgress {
         if (changing.isEmpty() && !isPlanned(config, view, node)) {
             return "";
         }
-        return progress(changing.stream().filter(ClusterView.Group::isMoving).count(), obstacle(changing));
+        return progress(changing.stream().filter(ClusterView.Group::isMoving).count(), obstacle(config, changing));
     }
 
     private static String progress(long moving, String obstacle) {

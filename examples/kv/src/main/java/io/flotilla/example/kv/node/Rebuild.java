@@ -79,7 +79,7 @@ final class Rebuild {
         if (waiting.isEmpty()) {
             return "";
         }
-        String obstacle = MoveProgress.obstacle(waiting);
+        String obstacle = MoveProgress.obstacle(config, waiting);
         return waiting.size() + " groups lack a voter until this node's replicas are rebuilt; stop no other node"
                 + (obstacle.isEmpty() ? "" : ". " + obstacle);
     }

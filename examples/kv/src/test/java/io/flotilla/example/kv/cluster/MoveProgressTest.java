@@ -40,4 +40,13 @@ class MoveProgressTest {
         assertThat(MoveProgress.ofJoining(LEAVING, blocked, "n4")).contains("group 0 waits for n4: the disk is full");
         assertThat(MoveProgress.ofJoining(Views.CONFIG, SETTLED, "n3")).isEmpty();
     }
+
+    @Test
+    void pausedMovesAreNamedAsTheCause() {
+        PlacementConfig leaving = LEAVING.withBalancing(Views.PAUSED.balancing());
+
+        assertThat(MoveProgress.ofLeaving(leaving, SETTLED, "n3")).contains("paused", "maxMoves");
+        assertThat(MoveProgress.ofJoining(leaving, SETTLED, "n4")).contains("paused", "maxMoves");
+        assertThat(MoveProgress.ofJoining(Views.PAUSED, SETTLED, "n3")).isEmpty();
+    }
 }

@@ -37,4 +37,12 @@ class RebuildTest {
         assertThat(pending(Views.leaving("n4"), Views.joining("n3", ""))).isEmpty();
         assertThat(pending(Views.joining("n4", ""))).isEmpty();
     }
+
+    @Test
+    void pausedMovesAreNamedAsTheCause() {
+        assertThat(Rebuild.pending(Views.PAUSED, Views.with(Views.lost("n3")), "n3"))
+                .contains("paused", "maxMoves");
+        assertThat(Rebuild.pending(Views.PAUSED, Views.with(Views.voter("n3", ReplicaRole.FOLLOWER)), "n3"))
+                .isEmpty();
+    }
 }
