@@ -3,6 +3,7 @@ package io.flotilla.example.kv;
 import io.flotilla.FlotillaException;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
+import io.flotilla.example.kv.api.GroupNames;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
@@ -32,7 +33,7 @@ final class RepairCommand {
 
           1  Stop all surviving nodes, and run this command on each without --apply.
           2  Repair each group on one node: the one whose last entry has the highest term, then the highest index.
-             --groups selects groups (default: all). The metadata group is named metadata, and has the highest id.
+             --groups selects groups (default: all). The metadata group is named metadata.
           3  On every other node, delete the replicas of those groups with --discard --apply.
           4  Start the nodes. Add each other node with POST /raft/join?host=ID&addr=HOST:PORT on the repaired node.
              Start new nodes with --join.
@@ -111,11 +112,11 @@ final class RepairCommand {
         int left = 0;
         for (RepairPlan plan : plans) {
             boolean possible = discard || (plan.obstacle() == null && !damage.containsKey(plan.groupId()));
-            out.println(
+            out.println(GroupNames.in(
                     discard
                             ? "group " + plan.groupId() + ": delete the local replica (last index " + plan.lastIndex()
                                     + ")"
-                            : damage.getOrDefault(plan.groupId(), plan.toString()));
+                            : damage.getOrDefault(plan.groupId(), plan.toString())));
             left += possible ? 0 : 1;
             if (apply && discard) {
                 host.discard(plan.groupId());

@@ -3,6 +3,8 @@ package io.flotilla.example.kv;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.example.kv.api.Failure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -74,6 +76,16 @@ class StoppedNodeTest extends NodesTestBase {
         Files.delete(log);
         assertThat(repair(1, 2)).contains(log + " is missing");
         assertThat(List.of(state, log)).noneMatch(Files::exists);
+    }
+
+    @Test
+    void errorsAndRepairNameTheMetadataGroup() {
+        nodes.start(nodes.members(1, 2) + " --groups=1 --replicas=2", 1, 2);
+        nodes.stop(1, 2);
+        Failure failure = Failure.ofRead(new FlotillaException.Busy("group " + Long.MAX_VALUE + " is busy"));
+
+        assertThat(failure.message()).contains("group metadata is busy");
+        assertThat(repair(0, 1)).contains("group metadata: ").doesNotContain(Long.toString(Long.MAX_VALUE));
     }
 
     @Test
