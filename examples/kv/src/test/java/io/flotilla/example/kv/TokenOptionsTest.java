@@ -64,4 +64,12 @@ class TokenOptionsTest extends NodesTestBase {
                 .hasMessageContaining("needs an equals sign")
                 .hasMessageNotContaining(READ);
     }
+
+    @Test
+    void misspelledFlagBeforeTheCommandOmitsTheToken() {
+        assertThatThrownBy(() -> KvConfigReader.read(List.of("--tokn", READ, "status")))
+                .isInstanceOf(KvConfigException.class)
+                .hasMessageContaining("--tokn is unknown")
+                .hasMessageNotContaining(READ);
+    }
 }

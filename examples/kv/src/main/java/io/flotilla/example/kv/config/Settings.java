@@ -40,6 +40,9 @@ public final class Settings {
                 if (i > 0 && arguments.get(i - 1).matches("--[^=]*token")) {
                     // The argument is a secret, which an error about a file would quote.
                     problems.add("flag " + arguments.get(i - 1) + " needs an equals sign before its value");
+                } else if (i > 0 && isUnknownSwitch(arguments.get(i - 1))) {
+                    // The flag is reported below. It may be a misspelled --token, so its value is not quoted.
+                    isRead = false;
                 } else if (fileSeen) {
                     problems.add(
                             "\"" + argument + "\" is a second file; give one properties file and flags --name=value");
@@ -73,6 +76,10 @@ public final class Settings {
                 values.put(name, plain(value));
             }
         }
+    }
+
+    private boolean isUnknownSwitch(String argument) {
+        return argument.startsWith("--") && argument.indexOf('=') < 0 && !known.contains(argument.substring(2));
     }
 
     /** A duration, or {@code otherwise} if it is not given or wrong. */
