@@ -88,8 +88,8 @@ class BusyGroupsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void overloadIsRefusedAndEndsWithoutElections(boolean forwarded) {
-        ManyGroups groups = new ManyGroups(600, limits(256, 16, 1 << 20));
-        groups.stage.setDelays(10); // so each leader finishes about 800 writes a second
+        ManyGroups groups = new ManyGroups(600, limits(256, 3, 1 << 20));
+        groups.stage.setDelays(10); // so each leader serves about 150 of its 200 groups a second
         long campaigns = groups.counter("campaigns");
         List<Throwable> failures = new ArrayList<>();
         List<Long> latencies = new ArrayList<>();

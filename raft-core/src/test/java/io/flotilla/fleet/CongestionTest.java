@@ -6,7 +6,9 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProposalResult;
 import io.flotilla.engine.runtime.InternalLimits;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -117,6 +119,25 @@ class CongestionTest {
         groups.stage.runFor(4_000);
 
         assertThat(writes - before).as("20 round trips").isBetween(15L * slots, 21L * slots);
+    }
+
+    /** Ten turns of 200 ms serve all groups. One request per turn would take twenty times as long. */
+    @Test
+    void waitingRequestsOfAGroupShareItsTurnAndKeepTheirOrder() {
+        ManyGroups groups = new ManyGroups(100, limits(PRODUCTION.pacedRounds(), 10));
+        NodeHost leader = leadAll(groups);
+        groups.stage.setDelays(100);
+        List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            groups.ids().forEach(group -> results.add(leader.propose(group, COMMAND, TIMEOUT)));
+        }
+
+        groups.until(() -> results.stream().allMatch(CompletableFuture::isDone), 3_000);
+
+        for (int i = groups.count; i < results.size(); i++) {
+            assertThat(results.get(i).join().index())
+                    .isEqualTo(results.get(i - groups.count).join().index() + 1);
+        }
     }
 
     /** h1 and h2 commit without h3, which answers later and later, and misses the last append of each group. */

@@ -5,8 +5,6 @@ import io.flotilla.Outcome;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.ForwardedProposal;
 import io.flotilla.request.Request;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,16 +26,12 @@ public final class Admission {
     private static final int MAX_QUEUE = 1 << 17;
     private static final int MAX_QUEUE_SECONDS = 3;
 
-    private record Queued(Request request, long sinceNs) {}
-
     private final Inbox inbox;
     private final Timers timers;
     private final int maxInProgress;
     private final AdmissionSlots slots;
     /** The requests that had to wait. They leave the inbox, so that their timeouts run and are checked. */
-    private final ArrayDeque<Queued> backlog = new ArrayDeque<>();
-    /** No request in the backlog has an earlier deadline. */
-    private long earliestDeadlineNs = Long.MAX_VALUE;
+    private final RequestBacklog backlog = new RequestBacklog();
     /** The number of waiting requests at which proposals and reads are refused. */
     private int limit = MAX_QUEUE;
 
@@ -83,17 +77,15 @@ public final class Admission {
 
     /** How long the oldest request has waited. */
     long waitNs() {
-        Queued oldest = backlog.peekFirst();
-        return oldest == null ? 0 : timers.nowNs() - oldest.sinceNs;
+        return backlog.waitNs(timers.nowNs());
     }
 
     /** Returns the next request, with its timeout running since its arrival; null if none waits or may start now. */
     public @Nullable Request take() {
-        if (inProgress() >= maxInProgress) {
+        if (inProgress() >= maxInProgress && !backlog.isInTurn()) {
             return null;
         }
-        Queued oldest = backlog.pollFirst();
-        Request request = oldest != null ? oldest.request : receive();
+        Request request = backlog.isEmpty() ? receive() : backlog.poll();
         if (request != null) {
             forwarded -= request instanceof ForwardedProposal ? 1 : 0;
             taken++;
@@ -111,18 +103,11 @@ public final class Admission {
 
     /** Removes the waiting requests whose deadline has passed. */
     public List<Request> takeLate() {
-        List<Request> late = new ArrayList<>(0);
-        if (earliestDeadlineNs <= timers.nowNs()) {
-            earliestDeadlineNs = Long.MAX_VALUE;
-            backlog.removeIf(queued -> {
-                Request request = queued.request;
-                if (request.deadlineNs() > timers.nowNs()) {
-                    earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
-                    return false;
-                }
-                forwarded -= request instanceof ForwardedProposal ? 1 : 0;
-                return late.add(request);
-            });
+        List<Request> late = backlog.removeLate(timers.nowNs());
+        for (Request request : late) {
+            forwarded -= request instanceof ForwardedProposal ? 1 : 0;
+        }
+        if (!late.isEmpty()) {
             limitInbox();
         }
         return late;
@@ -169,8 +154,7 @@ public final class Admission {
             if (request == null) {
                 break;
             }
-            backlog.add(new Queued(request, timers.nowNs()));
-            earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
+            backlog.add(request, timers.nowNs());
         }
         limitInbox();
     }
@@ -184,7 +168,6 @@ public final class Admission {
 
     /** The worker has stopped. */
     public void end(FlotillaException cause) {
-        backlog.forEach(queued -> queued.request.future().completeExceptionally(cause));
-        backlog.clear();
+        backlog.drain(request -> request.future().completeExceptionally(cause));
     }
 }
