@@ -23,6 +23,7 @@ final class HiddenLeaders {
     private static final String RELAY = "kv.leads.relay";
 
     private static final Duration LEADS_TIMEOUT = Duration.ofMillis(1_500);
+    private static final Duration RELAY_TIMEOUT = Duration.ofSeconds(2);
     private static final int MAX_RELAYS = 3;
 
     private final HostCalls calls;
@@ -62,7 +63,7 @@ final class HiddenLeaders {
         CompletableFuture<?>[] answers = new CompletableFuture<?>[Math.min(MAX_RELAYS, answering.size())];
         for (int i = 0; i < answers.length; i++) {
             String relay = answering.get(Math.floorMod(first + i, answering.size()));
-            answers[i] = calls.call(relay, RELAY, node.getBytes(UTF_8), Reachability.PING_TIMEOUT)
+            answers[i] = calls.call(relay, RELAY, node.getBytes(UTF_8), RELAY_TIMEOUT)
                     .thenAccept(answer -> found.complete(answer[0] == 1 ? relay : ""));
         }
         var unusedAll = CompletableFuture.allOf(answers).whenComplete((all, failure) -> found.complete(""));

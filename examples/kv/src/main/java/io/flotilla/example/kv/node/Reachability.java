@@ -18,48 +18,49 @@ final class Reachability {
     /** A request without content. An earlier release answers that it lacks the service, which is a round trip too. */
     static final String PING = "kv.ping";
 
-    static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
+    /** Long, because an overloaded node answers late. Each poll sends a ping, so its answers still arrive steadily. */
+    static final Duration PING_TIMEOUT = Duration.ofSeconds(10);
 
-    /** A node is unreachable once its pings have failed for this long, which is longer than an election takes. */
-    private static final long SILENCE_NS = 3_000_000_000L;
+    private static final long FAILING_NS = 2_000_000_000L;
+
+    /** A node is unreachable once no answer has arrived for this long, which is longer than an election takes. */
+    private static final long SILENCE_NS = 4_000_000_000L;
 
     private final Function<String, CompletableFuture<?>> ping;
     private final LongSupplier clockNs;
-    private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
-    /** For each node whose last ping failed, when the first of its consecutive failed pings was sent. */
-    private final Map<String, Long> failingSinceNs = new ConcurrentHashMap<>();
+    /** For each node, when the first ping since its last answer was sent. */
+    private final Map<String, Long> waitingSinceNs = new ConcurrentHashMap<>();
 
     Reachability(Function<String, CompletableFuture<?>> ping, LongSupplier clockNs) {
         this.ping = ping;
         this.clockNs = clockNs;
     }
 
-    /** Pings those of the nodes that have no ping in flight, and forgets all other nodes. Does not block. */
+    /** Pings the nodes, and forgets all others. Does not block. */
     void poll(Set<String> nodes) {
-        failingSinceNs.keySet().retainAll(nodes);
+        waitingSinceNs.keySet().retainAll(nodes);
         for (String node : nodes) {
-            if (inFlight.add(node)) {
-                long sentNs = clockNs.getAsLong();
-                var unused = ping.apply(node).whenComplete((answer, failure) -> {
-                    if (failure == null || Failure.unwrap(failure) instanceof FlotillaException.Unsupported) {
-                        failingSinceNs.remove(node);
-                    } else {
-                        failingSinceNs.putIfAbsent(node, sentNs);
-                    }
-                    inFlight.remove(node);
-                });
-            }
+            waitingSinceNs.putIfAbsent(node, clockNs.getAsLong());
+            var unused = ping.apply(node).whenComplete((answer, failure) -> {
+                if (failure == null || Failure.unwrap(failure) instanceof FlotillaException.Unsupported) {
+                    waitingSinceNs.remove(node);
+                }
+            });
         }
     }
 
-    /** Whether the node's last ping failed. */
+    /** Whether the node may be about to become unreachable. */
     boolean isFailing(String node) {
-        return failingSinceNs.containsKey(node);
+        return isSilentFor(node, FAILING_NS);
     }
 
     boolean isUnreachable(String node) {
-        Long sinceNs = failingSinceNs.get(node);
-        return sinceNs != null && clockNs.getAsLong() - sinceNs >= SILENCE_NS;
+        return isSilentFor(node, SILENCE_NS);
+    }
+
+    private boolean isSilentFor(String node, long ns) {
+        Long sinceNs = waitingSinceNs.get(node);
+        return sinceNs != null && clockNs.getAsLong() - sinceNs >= ns;
     }
 }

@@ -36,7 +36,7 @@ public final class Readiness implements AutoCloseable {
     private static final long ROUND_MS = 50;
     private static final long ADVICE_MS = 1_000;
     private static final long POLL_MS = 500;
-    private static final String NETWORK_ADVICE = "; check the network in both directions";
+    private static final String NETWORK_ADVICE = "; check its load, and the network in both directions";
 
     /** In the words with which other hosts refuse one that comes with a new store and does not join. */
     private static final String LOST_STORE = "wiped or replaced";

@@ -27,8 +27,6 @@ class ReachabilityTest {
 
     private void failPing(FlotillaException failure) {
         peers.poll(Set.of("n2"));
-        peers.poll(Set.of("n2"));
-        assertThat(pings).hasSize(1);
         nowNs.addAndGet(2 * SECOND_NS);
         pings.remove().completeExceptionally(failure);
     }
@@ -45,6 +43,20 @@ class ReachabilityTest {
         pings.remove().complete(new byte[0]);
 
         assertThat(peers.isUnreachable("n2")).isFalse();
+    }
+
+    @Test
+    void nodeWhoseAnswersAreLateButSteadyIsReachable() {
+        for (int second = 0; second < 30; second++) {
+            peers.poll(Set.of("n2"));
+            nowNs.addAndGet(SECOND_NS);
+            assertThat(peers.isUnreachable("n2")).isFalse();
+            if (second % 2 == 1 || pings.size() > 8) {
+                pings.remove().complete(new byte[0]);
+            }
+        }
+
+        assertThat(pings).as("one for each second of delay").hasSize(8);
     }
 
     @Test
