@@ -83,6 +83,22 @@ class CommandFailoverTest extends NodesTestBase {
     }
 
     @Test
+    void checkReportsDifferencesAlthoughALaterGroupFails() {
+        Queue<byte[]> answers =
+                new ConcurrentLinkedQueue<>(List.of(result("{\"index\":7,\"divergent\":[\"n9\"],\"failures\":{}}")));
+        answer("/readyz", () -> result("null"));
+        answer("/raft/members", () -> result("{\"deployment\":\"d\",\"groups\":2,\"hosts\":[]}"));
+        answer("/raft/check", () -> answers.isEmpty() ? new byte[0] : answers.remove());
+
+        assertThat(nodes.fails(
+                        4,
+                        1,
+                        "check",
+                        "--endpoints=127.0.0.1:" + bad.getAddress().getPort()))
+                .contains("in group 0, n9 differs at index 7");
+    }
+
+    @Test
     void backupRestartsAGroupWhoseNodeFailsAfterTheFirstPage() {
         nodes.fill(1, 5);
         byte[] page =

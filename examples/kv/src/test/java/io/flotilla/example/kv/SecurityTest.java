@@ -8,16 +8,21 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.security.ClientTls;
+import io.flotilla.example.kv.security.NodeHttpClient;
 import io.flotilla.example.kv.thrift.Op;
 import io.flotilla.example.kv.thrift.OpKind;
 import io.flotilla.transport.TlsCredentials;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -159,6 +164,36 @@ class SecurityTest extends NodesTestBase {
                             .getBytes(UTF_8));
             return new String(socket.getInputStream().readAllBytes(), UTF_8);
         }
+    }
+
+    @Test
+    void clientOfOtherNodesKeepsItsTlsFilesWhenTheNewOnesAreInvalid() throws IOException, InterruptedException {
+        nodes.succeeds(1, "certs", pki("").toString(), "--nodes=n1=127.0.0.1");
+        nodes.launch(nodes.members(1) + " --http.tls " + tls(), 1);
+        Path ca = Files.copy(pki("ca.pem"), directory.resolve("ca.pem"));
+        NodeHttpClient client = new NodeHttpClient(TestNodes.TIMEOUT, ca, null, null);
+        HostPort node = HostPort.parse(nodes.http(1));
+        HttpRequest health = HttpRequest.newBuilder(NodeHttpClient.uri(true, node, "/healthz"))
+                .build();
+
+        Files.setLastModifiedTime(Files.writeString(ca, "half written"), FileTime.fromMillis(1_000));
+
+        assertThat(client.send(node, health, HttpResponse.BodyHandlers.discarding())
+                        .statusCode())
+                .isEqualTo(200);
+    }
+
+    @Test
+    void emptyVariableDoesNotTurnRolesOff() throws IOException, KvConfigException {
+        Path file = Files.writeString(directory.resolve("auth"), "read token reader 0123456789abcdef");
+        nodes.start(nodes.members(1) + " --auth.file=" + file, 1);
+        nodes.stop(1);
+        List<String> flags = List.of("--data.dir=" + nodes.dataDir(1));
+
+        assertThat(KvConfigReader.read(flags, Map.of("FLOTILLA_AUTH_FILE", ""))
+                        .clients()
+                        .authFile())
+                .isEqualTo(file);
     }
 
     @Test

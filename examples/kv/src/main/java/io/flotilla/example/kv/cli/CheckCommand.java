@@ -53,6 +53,8 @@ final class CheckCommand extends ClusterAction {
                 bar.stepTo(end);
                 next = end;
             }
+        } catch (CommandFailure e) {
+            throw withDifferences(e, findings);
         }
         Table table = new Table("GROUP", "NODE", "PROBLEM");
         findings.forEach(finding -> table.row(finding.group, finding.node, finding.problem));
@@ -60,6 +62,17 @@ final class CheckCommand extends ClusterAction {
                 Map.of("groups", groups.length, "consistent", findings.isEmpty(), "findings", findings),
                 findings.isEmpty() ? "All replicas of " + groups.length + " groups agree." : table + advice(findings));
         return findings.isEmpty() ? 0 : CommandFailure.FAILED;
+    }
+
+    /** A group that cannot be checked must not hide the differences in the groups before it. */
+    private static CommandFailure withDifferences(CommandFailure failure, List<Finding> findings) {
+        StringBuilder message = new StringBuilder(String.valueOf(failure.getMessage()));
+        for (Finding finding : findings) {
+            if (!finding.problem.startsWith(NOT_CHECKED)) {
+                message.append("; in group " + finding.group + ", " + finding.node + " " + finding.problem);
+            }
+        }
+        return new CommandFailure(failure.exitCode, message.toString());
     }
 
     private List<Finding> checkTogether(long[] groups) throws IOException, InterruptedException {

@@ -79,8 +79,14 @@ public final class PlacedMembers {
             return storeIfChanged(current, next)
                     .thenCompose(stored -> host.placement()
                             .observe(NodeCalls.POLL_TIMEOUT)
-                            .thenApplyAsync(view -> joined(stored, view, id), executor));
+                            .thenApplyAsync(view -> joined(stored, view, id), executor)
+                            // The host is stored, so a failed poll must not report the join as not applied.
+                            .exceptionally(failure -> MemberChange.underWay("waits for " + id, unknown(failure))));
         });
+    }
+
+    private static String unknown(Throwable failure) {
+        return "its progress is unknown: " + Failure.unwrap(failure).getMessage();
     }
 
     private static MemberChange joined(PlacementConfig config, ClusterView view, String id) {
@@ -119,8 +125,7 @@ public final class PlacedMembers {
                             .observe(NodeCalls.POLL_TIMEOUT)
                             .thenApplyAsync(view -> MoveProgress.ofLeaving(stored, view, id), executor)
                             // The removal is stored, so a failed poll must not report it as not applied.
-                            .exceptionally(failure -> "its progress is unknown: "
-                                    + Failure.unwrap(failure).getMessage()))
+                            .exceptionally(PlacedMembers::unknown))
                     .thenApply(progress -> MemberChange.underWay(id + " is leaving", progress));
         });
     }

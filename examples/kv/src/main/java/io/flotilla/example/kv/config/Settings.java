@@ -72,7 +72,8 @@ public final class Settings {
         for (String name : known) {
             String value =
                     environment.get("FLOTILLA_" + name.toUpperCase(Locale.ROOT).replace('.', '_'));
-            if (value != null && !flags.contains(name)) {
+            // An unset variable of a template is empty. That must not turn access control off.
+            if (value != null && !flags.contains(name) && !(value.isBlank() && NodeRecord.SECURITY.contains(name))) {
                 values.put(name, plain(value));
             }
         }

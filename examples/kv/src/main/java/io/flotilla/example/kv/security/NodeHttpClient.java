@@ -87,21 +87,33 @@ public final class NodeHttpClient {
                 .filter(Objects::nonNull)
                 .map(file -> file.toFile().lastModified())
                 .toList();
+        HttpClient client = clients.get(serverName);
+        if (client != null && now.equals(modifiedMs)) {
+            return client;
+        }
+        try {
+            client = newClient(serverName);
+        } catch (IOException e) {
+            if (client == null) {
+                throw e;
+            }
+            return client; // the previous files stay in effect
+        }
         if (!now.equals(modifiedMs)) {
             clients.clear();
             modifiedMs = now;
         }
-        HttpClient client = clients.get(serverName);
-        if (client == null) {
-            HttpClient.Builder builder =
-                    HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
-            if (ca != null) {
-                builder.sslContext(
-                        ClientTls.context(ca, certificate, key, serverName.equals(ORDINARY) ? null : serverName));
-            }
-            client = builder.build();
-            clients.put(serverName, client);
-        }
+        clients.put(serverName, client);
         return client;
+    }
+
+    private HttpClient newClient(String serverName) throws IOException {
+        HttpClient.Builder builder =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
+        if (ca != null) {
+            builder.sslContext(
+                    ClientTls.context(ca, certificate, key, serverName.equals(ORDINARY) ? null : serverName));
+        }
+        return builder.build();
     }
 }
