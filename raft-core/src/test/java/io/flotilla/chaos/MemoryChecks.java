@@ -16,6 +16,16 @@ final class MemoryChecks implements Checks {
 
     @Override
     public void onUpdate(ProtocolNode node, Update update) {
+        measure(node);
+    }
+
+    /** Entries can arrive and be evicted within one round, before its update. */
+    @Override
+    public void onTaken(ProtocolNode node, Object input) {
+        measure(node);
+    }
+
+    private void measure(ProtocolNode node) {
         bytes = 0;
         node.raft().tell((what, amount) -> {
             if (what.equals("log_bytes")) {
