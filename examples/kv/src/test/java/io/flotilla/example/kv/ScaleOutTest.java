@@ -114,9 +114,11 @@ class ScaleOutTest extends NodesTestBase {
         assertThat(nodes.send(2, "GET", "/raft/config")).contains("\"version\":0", "\"replicas\":0", "\"zone\":\"z3\"");
         String document =
                 "{\"version\":0,\"replicas\":2,\"nodes\":{\"n1\":{\"zone\":\"a\"},\"n2\":{\"zone\":\"a\"},\"n3\":{\"zone\":\"b\"},\"n4\":{\"zone\":\"b\"}}}";
-        assertThat(nodes.send(2, "PUT", "/raft/config?dryRun=true", "\ufeff" + document.replace(",", ",\r\n")))
+        // A plan omits a group that is moving or between two leaders, as it can be after the join.
+        String edited = "\ufeff" + document.replace(",", ",\r\n");
+        TestNodes.await(() -> assertThat(nodes.send(2, "PUT", "/raft/config?dryRun=true", edited))
                 .startsWith("200")
-                .contains("4 moves planned; nothing was changed");
+                .contains("4 moves planned; nothing was changed"));
         Map.of(
                         "{\"version\":0,\"replicas\":5}",
                         "only 4 hosts",
