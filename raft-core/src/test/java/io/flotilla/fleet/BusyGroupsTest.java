@@ -3,12 +3,11 @@ package io.flotilla.fleet;
 import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static io.flotilla.fleet.ManyGroups.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
-import io.flotilla.config.Limits;
-import io.flotilla.engine.runtime.InternalLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,38 +21,17 @@ class BusyGroupsTest {
     /** An append and an acknowledgement for each follower. */
     private static final int MESSAGES_PER_WRITE = 4;
 
-    private long writes;
-
-    private static InternalLimits limits(int pacedRounds, int groupsInProgress, long logBlocks) {
-        return new InternalLimits(
-                Limits.MAX_MESSAGE_BYTES,
-                Limits.MAX_SESSIONS,
-                pacedRounds,
-                groupsInProgress,
-                PRODUCTION.manyAwake(),
-                logBlocks,
-                PRODUCTION.maxLogBytes(),
-                true);
-    }
-
-    private void keepWriting(NodeHost host, long group) {
-        var unused = host.propose(group, COMMAND, TIMEOUT).thenRun(() -> {
-            writes++;
-            keepWriting(host, group);
-        });
-    }
-
     /** Each write takes 600 ms, which is six heartbeat intervals. */
     private long backgroundMessages(int count, String... olderHosts) {
         ManyGroups groups = new ManyGroups(count, PRODUCTION, olderHosts);
         groups.stage.setDelays(300);
-        groups.ids().forEach(group -> keepWriting(groups.leaderOf(group), group));
+        groups.ids().forEach(group -> groups.keepWriting(groups.leaderOf(group), group));
         groups.stage.runFor(3_150);
         long campaigns = groups.counter("campaigns");
-        long before = groups.counter("messages_sent") - MESSAGES_PER_WRITE * writes;
+        long before = groups.counter("messages_sent") - MESSAGES_PER_WRITE * groups.writes();
         groups.stage.runFor(12_000);
         assertThat(groups.counter("campaigns")).isEqualTo(campaigns);
-        return groups.counter("messages_sent") - MESSAGES_PER_WRITE * writes - before;
+        return groups.counter("messages_sent") - MESSAGES_PER_WRITE * groups.writes() - before;
     }
 
     @Test
@@ -75,14 +53,15 @@ class BusyGroupsTest {
                         .allMatch(group -> groups.stage.host("h1").leader(group).replicaId() % 3 != 0),
                 20_000);
         groups.stage.setDelays(300);
-        groups.ids().forEach(group -> keepWriting(groups.leaderOf(group), group));
+        groups.ids().forEach(group -> groups.keepWriting(groups.leaderOf(group), group));
         groups.stage.runFor(6_150);
-        long before = groups.counter("messages_sent") - 2 * writes;
+        long before = groups.counter("messages_sent") - 2 * groups.writes();
 
         groups.stage.runFor(12_000);
 
         // Two hosts, 120 intervals, and in each 8 rounds and a few messages per host.
-        assertThat(groups.counter("messages_sent") - 2 * writes - before).isLessThan(2L * 120 * (8 + 6));
+        assertThat(groups.counter("messages_sent") - 2 * groups.writes() - before)
+                .isLessThan(2L * 120 * (8 + 6));
     }
 
     @ParameterizedTest
@@ -130,7 +109,7 @@ class BusyGroupsTest {
             unused = groups.stage.host("h3").stopReplica(group);
         }
         groups.stage.runFor(20);
-        led.subList(0, 4).forEach(group -> keepWriting(host, group));
+        led.subList(0, 4).forEach(group -> groups.keepWriting(host, group));
 
         CompletableFuture<?> healthy = host.propose(led.get(4), COMMAND, TIMEOUT);
 
@@ -143,7 +122,7 @@ class BusyGroupsTest {
         ManyGroups groups = new ManyGroups(120, limits(256, 2, 1 << 20));
         NodeHost host = groups.stage.host("h1");
         groups.stage.hangStore("h1", true);
-        groups.ids().forEach(group -> keepWriting(host, group));
+        groups.ids().forEach(group -> groups.keepWriting(host, group));
 
         CompletableFuture<?> read = host.read(1, "count", Duration.ofMillis(100));
 
@@ -243,7 +222,7 @@ class BusyGroupsTest {
         long campaigns = groups.counter("campaigns");
 
         groups.stage.hangStore("h1", true);
-        groups.ids().forEach(group -> keepWriting(leader, group));
+        groups.ids().forEach(group -> groups.keepWriting(leader, group));
         for (int delayMs = 0; delayMs < 2_475; delayMs += 25) {
             groups.stage.setDelay("h2", "h1", delayMs);
             groups.stage.runFor(50);
@@ -255,9 +234,9 @@ class BusyGroupsTest {
     @Test
     void busyGroupsShareABoundOnTheirLogs() {
         ManyGroups groups = new ManyGroups(10, limits(256, 1024, 4_000));
-        groups.ids().forEach(group -> keepWriting(groups.leaderOf(group), group));
+        groups.ids().forEach(group -> groups.keepWriting(groups.leaderOf(group), group));
 
-        groups.until(() -> writes >= 10 * 1_000, 60_000);
+        groups.until(() -> groups.writes() >= 10 * 1_000, 60_000);
 
         assertThat(groups.ids())
                 .allMatch(group -> groups.leaderOf(group).info(group).firstIndex() > 400);

@@ -3,11 +3,11 @@ package io.flotilla.fleet;
 import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static io.flotilla.fleet.ManyGroups.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
-import io.flotilla.engine.runtime.InternalLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,27 +16,6 @@ import org.junit.jupiter.api.Test;
 /** Long queues between hosts must not cause the traffic or the elections that would keep them long. */
 class CongestionTest {
     private static final int PACED_ROUNDS = 4;
-
-    private long writes;
-
-    private static InternalLimits limits(int pacedRounds, int groupsInProgress) {
-        return new InternalLimits(
-                PRODUCTION.maxMessageBytes(),
-                PRODUCTION.maxSessions(),
-                pacedRounds,
-                groupsInProgress,
-                PRODUCTION.manyAwake(),
-                PRODUCTION.logBlocks(),
-                PRODUCTION.maxLogBytes(),
-                true);
-    }
-
-    private void keepWriting(NodeHost host, long group) {
-        var unused = host.propose(group, COMMAND, TIMEOUT).thenRun(() -> {
-            writes++;
-            keepWriting(host, group);
-        });
-    }
 
     /** Makes h1 the leader of all groups, and returns it. */
     private static NodeHost leadAll(ManyGroups groups) {
@@ -73,7 +52,7 @@ class CongestionTest {
         ManyGroups groups = new ManyGroups(90, PRODUCTION);
         long campaigns = groups.counter("campaigns");
         groups.stage.setDelays(100);
-        groups.ids().forEach(group -> keepWriting(groups.leaderOf(group), group));
+        groups.ids().forEach(group -> groups.keepWriting(groups.leaderOf(group), group));
 
         raiseDelays(groups, 1_500);
         groups.stage.runFor(10_000);
@@ -91,7 +70,7 @@ class CongestionTest {
         ManyGroups groups = new ManyGroups(count, limits(PACED_ROUNDS, PRODUCTION.groupsInProgress()));
         NodeHost leader = leadAll(groups);
         groups.stage.setDelays(100);
-        groups.ids().forEach(group -> keepWriting(leader, group));
+        groups.ids().forEach(group -> groups.keepWriting(leader, group));
         groups.stage.runFor(2_000);
         groups.stage.setCut("h2", "h1", true);
         groups.stage.setCut("h3", "h1", true);
@@ -112,13 +91,13 @@ class CongestionTest {
         ManyGroups groups = new ManyGroups(200, limits(PRODUCTION.pacedRounds(), slots));
         NodeHost leader = leadAll(groups);
         groups.stage.setDelays(100);
-        groups.ids().forEach(group -> keepWriting(leader, group));
+        groups.ids().forEach(group -> groups.keepWriting(leader, group));
         groups.stage.runFor(3_000);
-        long before = writes;
+        long before = groups.writes();
 
         groups.stage.runFor(4_000);
 
-        assertThat(writes - before).as("20 round trips").isBetween(15L * slots, 21L * slots);
+        assertThat(groups.writes() - before).as("20 round trips").isBetween(15L * slots, 21L * slots);
     }
 
     /** Ten turns of 200 ms serve all groups. One request per turn would take twenty times as long. */

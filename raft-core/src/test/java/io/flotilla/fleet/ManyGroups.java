@@ -1,5 +1,6 @@
 package io.flotilla.fleet;
 
+import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
@@ -22,6 +23,7 @@ final class ManyGroups {
 
     final Stage stage;
     final int count;
+    private long writes;
 
     ManyGroups(int count, InternalLimits limits, String... olderHosts) {
         this.count = count;
@@ -36,6 +38,36 @@ final class ManyGroups {
         });
         until(() -> HOSTS.stream().allMatch(host -> stage.host(host).health().ready()), 30_000);
         stage.runFor(1_000);
+    }
+
+    /** The production limits, with these in their place. */
+    static InternalLimits limits(int pacedRounds, int groupsInProgress, long logBlocks) {
+        return new InternalLimits(
+                PRODUCTION.maxMessageBytes(),
+                PRODUCTION.maxSessions(),
+                pacedRounds,
+                groupsInProgress,
+                PRODUCTION.manyAwake(),
+                logBlocks,
+                PRODUCTION.maxLogBytes(),
+                true);
+    }
+
+    static InternalLimits limits(int pacedRounds, int groupsInProgress) {
+        return limits(pacedRounds, groupsInProgress, PRODUCTION.logBlocks());
+    }
+
+    /** Keeps one write in flight until one fails. */
+    void keepWriting(NodeHost host, long group) {
+        var unused = host.propose(group, Fleet.COMMAND, Fleet.TIMEOUT).thenRun(() -> {
+            writes++;
+            keepWriting(host, group);
+        });
+    }
+
+    /** The writes that {@link #keepWriting} has completed. */
+    long writes() {
+        return writes;
     }
 
     LongStream ids() {

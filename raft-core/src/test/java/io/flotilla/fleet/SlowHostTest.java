@@ -2,6 +2,7 @@ package io.flotilla.fleet;
 
 import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static io.flotilla.fleet.ManyGroups.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
@@ -17,15 +18,7 @@ class SlowHostTest {
     /** A 64th of the production value, so 300 groups and 100 reads a second stand for 19,200 and 6,400. */
     private static final int SLOTS = 16;
 
-    private static final InternalLimits FEW_SLOTS = new InternalLimits(
-            PRODUCTION.maxMessageBytes(),
-            PRODUCTION.maxSessions(),
-            PRODUCTION.pacedRounds(),
-            SLOTS,
-            PRODUCTION.manyAwake(),
-            PRODUCTION.logBlocks(),
-            PRODUCTION.maxLogBytes(),
-            true);
+    private static final InternalLimits FEW_SLOTS = limits(PRODUCTION.pacedRounds(), SLOTS);
 
     private static long leaderFor(long group) {
         return 1 + group % 3;

@@ -3,6 +3,7 @@ package io.flotilla.fleet;
 import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static io.flotilla.fleet.ManyGroups.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
@@ -13,23 +14,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Recovery from a short cut must not wait for paced heartbeats. In each test h1 leads all groups, and h3 is down. */
-class ShortCutTest {
+class BriefPartitionTest {
     /** A 64th of the production value, so each group stands for 64. */
     private static final int PACED_ROUNDS = 4;
 
-    private static final InternalLimits FEW_ROUNDS = new InternalLimits(
-            PRODUCTION.maxMessageBytes(),
-            PRODUCTION.maxSessions(),
-            PACED_ROUNDS,
-            PRODUCTION.groupsInProgress(),
-            PRODUCTION.manyAwake(),
-            PRODUCTION.logBlocks(),
-            PRODUCTION.maxLogBytes(),
-            true);
-
-    private static void keepWriting(NodeHost host, long group) {
-        var unused = host.propose(group, COMMAND, TIMEOUT).thenRun(() -> keepWriting(host, group));
-    }
+    private static final InternalLimits FEW_ROUNDS = limits(PACED_ROUNDS, PRODUCTION.groupsInProgress());
 
     private static ManyGroups ledByOneHost(int count, InternalLimits limits) {
         ManyGroups groups = new ManyGroups(count, limits);
@@ -79,7 +68,7 @@ class ShortCutTest {
     void leadersSurviveACutThatEndsBeforeTheirQuorumCheck() {
         ManyGroups groups = ledByOneHost(120, FEW_ROUNDS);
         groups.stage.setDelays(50);
-        groups.ids().forEach(group -> keepWriting(groups.stage.host("h1"), group));
+        groups.ids().forEach(group -> groups.keepWriting(groups.stage.host("h1"), group));
         groups.stage.runFor(4_000);
         long campaigns = groups.counter("campaigns");
 
