@@ -119,7 +119,7 @@ public final class Support {
     }
 
     /** Whether a member has not been heard since this leader's last heartbeat round to it. */
-    public boolean owesRound(long member) {
+    public boolean hasUnansweredRound(long member) {
         Progress progress = progress(member);
         return progress != null && progress.unansweredRounds() > 0;
     }

@@ -135,8 +135,7 @@ public final class Hibernation implements SleepPolicy {
             return;
         }
         List<Long> partners = partnersOf(leader);
-        // A member that is only late would get a notice, and start an election before its request for heartbeats
-        // arrives.
+        // Sleeping without a member that is only slow would make that member start an election.
         if (partners == null || !allHostsHibernate(leader) || losses.hasSlowMember(leader, partners)) {
             return;
         }
@@ -448,7 +447,7 @@ public final class Hibernation implements SleepPolicy {
 
     /** The time from which {@link #beat} has work; {@code Long.MAX_VALUE} for never. */
     public long nextBeatNs() {
-        return losses.hasSuspects() ? timers.nowNs() : pulses.nextDeadlineNs(timers);
+        return losses.needsEchoes() ? timers.nowNs() : pulses.nextDeadlineNs(timers);
     }
 
     /** Called at most once per heartbeat interval. A host with a stalled log store goes silent, so its groups wake. */

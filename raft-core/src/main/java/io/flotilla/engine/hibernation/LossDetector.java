@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * acknowledgements do. So a message that is unanswered when a later echo has returned was lost. If no echo returns for an
  * election timeout, the host counts as unresponsive. In both cases the leader ends the support and repairs with heartbeats.
  *
- * <p>A host whose latest echo was slow gets longer, because the replies from behind a long queue come in bursts.
+ * <p>That timeout grows with the measured round-trip time, because replies that wait in a long queue arrive in bursts.
  */
 public final class LossDetector {
     /** Bounds the replies that wait for a stalled log store. */
@@ -43,7 +43,7 @@ public final class LossDetector {
         long roundTripNs;
         /** A leader that waits to learn whether its heartbeat was lost; null if none has asked in this interval. */
         @Nullable
-        Replica asker;
+        Replica waitingLeader;
 
         /** Whether an echo that was sent after that time has returned. */
         boolean hasEchoedSince(long timeNs) {
@@ -66,9 +66,9 @@ public final class LossDetector {
         this.writes = writes;
     }
 
-    boolean hasSuspects() {
+    boolean needsEchoes() {
         for (Peer peer : peers.values()) {
-            if (!peer.suspects.isEmpty() || peer.asker != null) {
+            if (!peer.suspects.isEmpty() || peer.waitingLeader != null) {
                 return true;
             }
         }
@@ -91,12 +91,12 @@ public final class LossDetector {
     /** Whether a later echo has overtaken the leader's last heartbeat to some member. Until then, echoes are sent. */
     boolean isRoundLost(Replica leader) {
         for (long member : leader.raft().membership().members().keySet()) {
-            if (leader.raft().support().owesRound(member)) {
+            if (leader.raft().support().hasUnansweredRound(member)) {
                 Peer peer = peers.computeIfAbsent(leader.hostOf(member), host -> new Peer());
                 if (peer.hasEchoedSince(leader.roundNs)) {
                     return true;
                 }
-                peer.asker = leader;
+                peer.waitingLeader = leader;
             }
         }
         return false;
@@ -109,8 +109,8 @@ public final class LossDetector {
             while (!peer.suspects.isEmpty() && isSettled(peer.suspects.element(), peer, nowNs)) {
                 resolve(peer.suspects.remove());
             }
-            Replica leader = peer.suspects.isEmpty() ? peer.asker : peer.suspects.element().leader;
-            peer.asker = null;
+            Replica leader = peer.suspects.isEmpty() ? peer.waitingLeader : peer.suspects.element().leader;
+            peer.waitingLeader = null;
             if (leader != null) {
                 outbound.send(host, new Echo(nowNs, leader.key().groupId(), false));
             }

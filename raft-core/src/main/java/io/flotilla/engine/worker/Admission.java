@@ -82,7 +82,7 @@ public final class Admission {
 
     /** Returns the next request, with its timeout running since its arrival; null if none waits or may start now. */
     public @Nullable Request take() {
-        if (inProgress() >= maxInProgress && !backlog.isInTurn()) {
+        if (inProgress() >= maxInProgress && !backlog.isInBatch()) {
             return null;
         }
         Request request = backlog.isEmpty() ? receive() : backlog.poll();

@@ -11,17 +11,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The requests that wait for their admission. Owned by the step worker.
  *
- * <p>Groups take turns in the order of their oldest requests. A turn takes all requests of the group, in their order, so
- * they share a batch. The longer the backlog, the cheaper each request becomes.
+ * <p>The requests of one group form a batch and keep their order. Batches are admitted whole, oldest first.
+ * The longer the backlog, the cheaper each request becomes.
  */
 final class RequestBacklog {
-    private record Turn(long groupId, long sinceNs, ArrayDeque<Request> requests) {}
+    private record Batch(long groupId, long sinceNs, ArrayDeque<Request> requests) {}
 
-    private final ArrayDeque<Turn> turns = new ArrayDeque<>();
-    /** The turns that have not begun. */
-    private final Long2ObjectHashMap<Turn> byGroup = new Long2ObjectHashMap<>();
+    private final ArrayDeque<Batch> batches = new ArrayDeque<>();
+    /** The batches that have not begun. */
+    private final Long2ObjectHashMap<Batch> byGroup = new Long2ObjectHashMap<>();
 
-    private boolean inTurn;
+    private boolean inBatch;
     private int size;
 
     /** No request has an earlier deadline. */
@@ -35,25 +35,25 @@ final class RequestBacklog {
         return size == 0;
     }
 
-    /** Whether the next request belongs to the same turn as the last one. */
-    boolean isInTurn() {
-        return inTurn;
+    /** Whether the next request belongs to the same batch as the last one. */
+    boolean isInBatch() {
+        return inBatch;
     }
 
     /** How long the next group has waited. */
     long waitNs(long nowNs) {
-        Turn next = turns.peekFirst();
+        Batch next = batches.peekFirst();
         return next == null ? 0 : nowNs - next.sinceNs;
     }
 
     void add(Request request, long nowNs) {
-        Turn turn = byGroup.get(request.groupId());
-        if (turn == null) {
-            turn = new Turn(request.groupId(), nowNs, new ArrayDeque<>(1));
-            byGroup.put(turn.groupId, turn);
-            turns.add(turn);
+        Batch batch = byGroup.get(request.groupId());
+        if (batch == null) {
+            batch = new Batch(request.groupId(), nowNs, new ArrayDeque<>(1));
+            byGroup.put(batch.groupId, batch);
+            batches.add(batch);
         }
-        turn.requests.add(request);
+        batch.requests.add(request);
         size++;
         earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
     }
@@ -61,18 +61,18 @@ final class RequestBacklog {
     /** Removes the next request; null if none waits. */
     @Nullable
     Request poll() {
-        Turn turn = turns.peekFirst();
-        if (turn == null) {
+        Batch batch = batches.peekFirst();
+        if (batch == null) {
             return null;
         }
-        if (!inTurn) {
-            byGroup.remove(turn.groupId);
+        if (!inBatch) {
+            byGroup.remove(batch.groupId);
         }
-        Request request = turn.requests.remove();
+        Request request = batch.requests.remove();
         size--;
-        inTurn = !turn.requests.isEmpty();
-        if (!inTurn) {
-            turns.remove();
+        inBatch = !batch.requests.isEmpty();
+        if (!inBatch) {
+            batches.remove();
         }
         return request;
     }
@@ -84,14 +84,14 @@ final class RequestBacklog {
             return late;
         }
         earliestDeadlineNs = Long.MAX_VALUE;
-        for (Turn turn : turns) {
-            turn.requests.removeIf(request -> isLate(request, nowNs) && late.add(request));
-            if (turn.requests.isEmpty()) {
-                byGroup.remove(turn.groupId, turn);
+        for (Batch batch : batches) {
+            batch.requests.removeIf(request -> isLate(request, nowNs) && late.add(request));
+            if (batch.requests.isEmpty()) {
+                byGroup.remove(batch.groupId, batch);
             }
         }
-        inTurn = inTurn && !turns.element().requests.isEmpty();
-        turns.removeIf(turn -> turn.requests.isEmpty());
+        inBatch = inBatch && !batches.element().requests.isEmpty();
+        batches.removeIf(batch -> batch.requests.isEmpty());
         size -= late.size();
         return late;
     }
