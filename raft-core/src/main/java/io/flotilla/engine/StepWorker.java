@@ -1,7 +1,6 @@
 package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.Outcome;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.hibernation.Hibernation;
@@ -34,10 +33,6 @@ import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
-import io.flotilla.engine.worker.WriteTask;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.LogWrite;
-import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SleepState;
 import io.flotilla.request.DelayRequest;
@@ -54,7 +49,6 @@ import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.spi.EngineAgent;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +75,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StepWorker implements EngineAgent {
     // A short iteration keeps the pulses on time.
+    private static final int REPORTS_PER_TURN = 8192;
     private static final int FRAMES_PER_TURN = 256;
     private static final int MESSAGES_PER_TURN = 8192;
     private static final int REQUESTS_PER_TURN = 32_768;
@@ -109,6 +104,7 @@ public final class StepWorker implements EngineAgent {
     private final Drainer drainer;
     private final FrameDelivery frames;
     private final PeerEvents peerEvents;
+    private final ReportDelivery reports;
     private final Hibernation hibernation;
     private final Admission admission;
     private final TransferPacer transfers;
@@ -183,6 +179,8 @@ public final class StepWorker implements EngineAgent {
                 new PeerEvents(number, context.pins(), context.transport(), outbound, elsewhere, orphans, frames);
         this.records = new RecordWrites(writes, services);
         this.compaction = new Compaction(groups, timers, context.pins());
+        this.reports =
+                new ReportDelivery(context, timers, counters, writes, saves, uploads, records, compaction, peerEvents);
         this.periodic = createPeriodicWork();
     }
 
@@ -275,7 +273,8 @@ public final class StepWorker implements EngineAgent {
         timers.beginTurn(nowNs);
         outbound.beginTurn();
         admission.beginTurn(groups.count() + groups.suspended());
-        int work = drainReports() + drainNetwork();
+        int work = drainReports(REPORTS_PER_TURN);
+        work += drainNetwork(work < REPORTS_PER_TURN) + hibernation.applyLapses();
         groups.act();
         work += drainOrders(ORDERS_PER_TURN) + drainRequests();
         work += timers.run(periodic, groups);
@@ -285,23 +284,28 @@ public final class StepWorker implements EngineAgent {
         return work;
     }
 
-    private int drainReports() {
+    private int drainReports(int limit) {
         int count = 0;
         for (WorkerEvent report = inbox.takeReport(); report != null; report = inbox.takeReport()) {
-            onReport(report);
+            reports.deliver(report);
             groups.actIfMany();
-            count++;
+            if (++count == limit) {
+                break;
+            }
         }
         return count;
     }
 
-    private int drainNetwork() {
+    /** @param reportsDrained whether no pulse can be waiting among the reports */
+    private int drainNetwork(boolean reportsDrained) {
         int count = 0;
         int messages = 0;
         while (count < FRAMES_PER_TURN && messages < MESSAGES_PER_TURN) {
             InboundBatch batch = inbox.takeFrame();
             if (batch == null) {
-                timers.onDrained();
+                if (reportsDrained) {
+                    timers.onDrained();
+                }
                 break;
             }
             frames.deliver(batch);
@@ -451,76 +455,6 @@ public final class StepWorker implements EngineAgent {
         return early.holdBack(request, cause) || elsewhere.holdBack(request, cause);
     }
 
-    private void onReport(WorkerEvent report) {
-        if (report instanceof WorkerEvent.Durable durable) {
-            onDurable(durable.task());
-        } else if (report instanceof WorkerEvent.Applied applied) {
-            onApplied(applied.task());
-        } else if (report instanceof WorkerEvent.Captured captured) {
-            saves.onCaptured(captured.task());
-        } else if (report instanceof WorkerEvent.Offered offered) {
-            downloads.begin(offered.replica(), offered.offer(), offered.fromHost());
-        } else if (report instanceof WorkerEvent.PartStored stored) {
-            downloads.onStored(stored.download(), stored.failure());
-        } else if (report instanceof WorkerEvent.Damaged damaged) {
-            uploads.onDamaged(damaged.replica(), damaged.snapshot());
-        } else if (report instanceof WorkerEvent.Saved saved) {
-            saves.onSaved(saved.work(), timers.protocolNowNs());
-            lifecycle.finishStops();
-        } else if (report instanceof WorkerEvent.SaveOver) {
-            saves.onRoom();
-        } else if (report instanceof WorkerEvent.Range range) {
-            groups.onRange(range);
-        } else if (report instanceof WorkerEvent.Tell tell) {
-            outbound.send(tell.hostId(), tell.message());
-        } else if (report instanceof WorkerEvent.Answer answer) {
-            forwarding.onAnswer(answer);
-        } else if (report instanceof WorkerEvent.TakenOut out) {
-            takeOutAll(out.reason());
-        } else if (report instanceof WorkerEvent.Fenced fenced) {
-            takeOutAll(fenced.reason());
-            records.onFenced(fenced.reason());
-            deletion.fail(new FlotillaException.Unavailable(Outcome.UNKNOWN, fenced.reason(), null));
-        } else {
-            peerEvents.deliver(report);
-        }
-    }
-
-    private void onDurable(WriteTask task) {
-        writes.onDurable(timers.protocolNowNs());
-        context.storeSilence().heard(number);
-        List<LogWrite> durable = task.batch.writes();
-        for (int i = 0; i < durable.size(); i++) {
-            LogWrite write = durable.get(i);
-            for (int j = 0; j < write.blocks().size(); j++) {
-                counters.onLogBytes(write.blocks().get(j).length());
-            }
-            Replica replica = groups.find(write.key().groupId(), write.groupUid());
-            if (replica != null && replica.key().equals(write.key())) {
-                groups.input(replica, new LocalInput.Durable(write.writeId()));
-                groups.actIfMany();
-            }
-        }
-        writes.finish(task);
-    }
-
-    /** Work of a state machine came back, perhaps of a replica that is gone meanwhile. */
-    private void onApplied(ApplyTask task) {
-        Replica replica = task.replica();
-        boolean synced = task.isSync(); // asked before the replica uses the task again
-        String problem = task.syncProblem();
-        if (groups.isHere(replica)) {
-            groups.guarded(replica, task, Replica::onApplied);
-            groups.touch(replica);
-        } else {
-            replica.onApplied(task, timers.protocolNowNs());
-            lifecycle.finishStops();
-        }
-        if (synced) {
-            compaction.onSynced(replica, problem);
-        }
-    }
-
     private void onOrder(Control order) {
         if (order instanceof Control.Start start) {
             lifecycle.start(start);
@@ -547,16 +481,10 @@ public final class StepWorker implements EngineAgent {
 
     // ---- the end ----------------------------------------------------------------------------------------------------
 
-    /** No replica takes part any more, for this reason. */
-    private void takeOutAll(String reason) {
-        groups.takeOutAll(reason);
-        lifecycle.onFenced(reason);
-    }
-
     /** The worker died: nothing of it may look alive, and every caller is told. */
     void die(String reason, FlotillaException cause) {
         try {
-            takeOutAll(reason);
+            reports.takeOutAll(reason);
             records.onFenced(reason);
         } finally {
             end(cause);
@@ -566,7 +494,7 @@ public final class StepWorker implements EngineAgent {
     /** The host closes and the worker's thread has ended: what came back last is taken, whoever still waits is told. */
     void close(FlotillaException cause) {
         try {
-            drainReports();
+            drainReports(Integer.MAX_VALUE);
         } finally {
             end(cause);
         }

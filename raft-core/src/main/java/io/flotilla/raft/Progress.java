@@ -145,7 +145,8 @@ final class Progress {
     /** @param aliveNs when its pulses last showed that it was alive */
     void setLiveness(Liveness next, long lastIndex, long aliveNs) {
         creditPulses(lastIndex, aliveNs);
-        if (next == Liveness.PULSES || next == Liveness.HEARTBEATS) {
+        boolean hasReturned = liveness == Liveness.LOST && next != Liveness.LOST; // it gets a whole timeout to answer
+        if (next == Liveness.PULSES || next == Liveness.HEARTBEATS || hasReturned) {
             progressAtNs = aliveNs;
         }
         if (next != Liveness.PULSES) {

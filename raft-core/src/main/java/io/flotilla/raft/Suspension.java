@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * from its memory: ReadIndex asks a quorum after the read arrives, and leases expire on the real clock.
  */
 public final class Suspension {
+    private static final int UNRESPONSIVE_ROUNDS = 3;
+
     private final Raft raft;
 
     Suspension(Raft raft) {
@@ -35,7 +37,7 @@ public final class Suspension {
             Progress progress = leader.replication().progress(replicas.idAt(i));
             if (progress == null) {
                 present[i] = true;
-            } else if (isDown.test(progress.id()) || new Support(raft).hasTimedOut(progress.id(), nowNs)) {
+            } else if (isDown.test(progress.id()) || isUnresponsive(progress, nowNs)) {
                 if (progress.match() == 0 && !replicas.decides(i)) {
                     return null; // a new learner exists only once it has received an invitation
                 }
@@ -50,6 +52,12 @@ public final class Suspension {
             }
         }
         return Quorum.active(present, replicas.incoming(), replicas.outgoing()) ? partners : null;
+    }
+
+    /** Silence alone is not enough, because paced heartbeats may not have asked the member yet. */
+    private boolean isUnresponsive(Progress progress, long nowNs) {
+        return progress.unansweredRounds() >= UNRESPONSIVE_ROUNDS
+                && new Support(raft).hasTimedOut(progress.id(), nowNs);
     }
 
     /** A supporting member gets no offer to sleep, and so no last heartbeat with the commit index. */

@@ -40,11 +40,7 @@ class CongestionTest {
         groups.stage.heal();
         groups.stage.setDelays(100);
         groups.stage.runFor(8_000);
-        List<? extends CompletableFuture<?>> writes = groups.ids()
-                .mapToObj(group -> groups.stage.host("h1").propose(group, COMMAND, TIMEOUT))
-                .toList();
-        groups.until(() -> writes.stream().allMatch(CompletableFuture::isDone), 11_000);
-        assertThat(writes).noneMatch(CompletableFuture::isCompletedExceptionally);
+        groups.assertAllAcceptWrites();
     }
 
     @Test
@@ -79,8 +75,9 @@ class CongestionTest {
 
         groups.stage.runFor(2_000);
 
-        // Two rounds per group, then paced ones; each is a heartbeat to two members. Stepping down sends two notices.
-        assertThat(sent(groups) - before).isLessThan(count * (2 * 2 + 2) + 20 * (2 * PACED_ROUNDS * 2 + 10));
+        // Each of two members gets two heartbeats, the matched index, and a notice of the step-down. Other rounds are
+        // paced.
+        assertThat(sent(groups) - before).isLessThan(count * 2 * (2 + 1 + 1) + 20 * (2 * PACED_ROUNDS * 2 + 10));
         assertAllServe(groups);
     }
 

@@ -13,6 +13,7 @@ import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 
@@ -26,8 +27,12 @@ final class ManyGroups {
     private long writes;
 
     ManyGroups(int count, InternalLimits limits, String... olderHosts) {
+        this(count, EngineConfig.DEFAULT, limits, olderHosts);
+    }
+
+    ManyGroups(int count, EngineConfig engine, InternalLimits limits, String... olderHosts) {
         this.count = count;
-        this.stage = new Stage(Shape.plain().with(Setting.HOSTS, 3), 7, EngineConfig.DEFAULT, limits);
+        this.stage = new Stage(Shape.plain().with(Setting.HOSTS, 3), 7, engine, limits);
         for (String host : olderHosts) {
             stage.setOlderLiveness(host, true);
         }
@@ -63,6 +68,15 @@ final class ManyGroups {
             writes++;
             keepWriting(host, group);
         });
+    }
+
+    /** Writes once to each group through h1, and checks that all writes succeed. */
+    void assertAllAcceptWrites() {
+        List<? extends CompletableFuture<?>> results = ids().mapToObj(
+                        group -> stage.host("h1").propose(group, Fleet.COMMAND, Fleet.TIMEOUT))
+                .toList();
+        until(() -> results.stream().allMatch(CompletableFuture::isDone), 11_000);
+        assertThat(results).noneMatch(CompletableFuture::isCompletedExceptionally);
     }
 
     /** The writes that {@link #keepWriting} has completed. */

@@ -29,7 +29,9 @@ final class ElectionPacer {
         boolean isOver(long nowNs) {
             return nowNs - untilNs >= 0
                     || !replica.sleep().isAwake()
-                    || (election && replica.raft().hasCommittedInTerm());
+                    || (election
+                            ? replica.raft().hasCommittedInTerm()
+                            : replica.raft().support().reliesOnPulses());
         }
     }
 

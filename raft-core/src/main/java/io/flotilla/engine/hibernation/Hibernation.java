@@ -60,6 +60,8 @@ public final class Hibernation implements SleepPolicy {
     private final SupportAgreements agreements;
     private final LossDetector losses;
     private final ElectionPacer pacer;
+    private final ElectionScheduler scheduler;
+    private final LapseQueue lapses;
     private final Long2ObjectHashMap<Offer> offers = new Long2ObjectHashMap<>();
     private long nextOfferId;
 
@@ -83,6 +85,8 @@ public final class Hibernation implements SleepPolicy {
         this.pulses = new HostPulses(worker, seed, outbound);
         this.agreements = new SupportAgreements(enabled && limits.support(), groups, timers, outbound, peers, pulses);
         this.losses = losses;
+        this.scheduler = new ElectionScheduler(pacer, groups, timers, peers, pulses);
+        this.lapses = new LapseQueue(groups, 2 * limits.manyAwake(), this::applyLapse);
         this.nextOfferId = seed;
     }
 
@@ -295,7 +299,7 @@ public final class Hibernation implements SleepPolicy {
         if (pacer.hasBacklog()
                 && replica.raft().leaderId() == 0
                 && message instanceof Message.Replicate
-                && message.from() == firstCandidate(replica)) {
+                && message.from() == scheduler.firstCandidate(replica)) {
             pacer.onPeerProgress(timers.protocolNowNs());
         }
         if (replica.sleep().awaitsLeader && message.from() == replica.raft().leaderId()) {
@@ -405,7 +409,7 @@ public final class Hibernation implements SleepPolicy {
             doubt(lapse);
         }
         if (returned) {
-            retrySooner(host);
+            scheduler.retrySooner(host);
             onReachable(host);
         }
         Replica replica = pulse.notice() ? groups.find(pulse.groupId()) : null;
@@ -435,7 +439,7 @@ public final class Hibernation implements SleepPolicy {
         for (Replica replica : groups.all()) {
             RaftNode raft = replica.raft();
             if (forbidsSleep && replica.memberOn(host) != 0) {
-                queueToWake(replica);
+                scheduler.queueToWake(replica);
             }
             if (raft.role() == RoleKind.LEADER
                     && raft.matchedByAll() == 0
@@ -458,55 +462,62 @@ public final class Hibernation implements SleepPolicy {
         }
         for (Lapse lapse : pulses.expire(timers.protocolNowNs() - timers.backlogNs())) {
             doubt(lapse);
-            electWithout(lapse.host());
         }
         losses.beat();
     }
 
-    /** A follower that woke while its leader's host was already silent need not wait out a second timeout. */
-    private void electWithout(String lostHost) {
-        List<Replica> orphans = new ArrayList<>();
-        for (int i = 0; i < groups.count(); i++) {
-            Replica replica = groups.get(i);
-            if (replica.sleep().awaitsLeader
-                    && replica.failure() == null
-                    && !replica.raft().support().reliesOnPulses()
-                    && lostHost.equals(leaderHost(replica))) {
-                orphans.add(replica);
-            }
+    private void doubt(Lapse lapse) {
+        offers.clear();
+        lapses.add(lapse);
+    }
+
+    /** Continues to apply lapses of pulses. Returns the amount of work done; unless that is 0, more may be left. */
+    public int applyLapses() {
+        return lapses.run();
+    }
+
+    /** Ends the support that rests on those pulses, and queues a sleeping replica that relied on them. */
+    private void applyLapse(Replica replica, Lapse lapse) {
+        if (groups.areManyAwake() && replica.sleep().isAwake()) {
+            sleepIfSettled(replica, lapse);
         }
-        for (Replica orphan : orphans) {
-            if (admitElection(orphan)) {
-                groups.input(orphan, new LocalInput.LeaderLost());
-                groups.input(orphan, new LocalInput.ElectionDue());
-            }
+        if (agreements.onLapse(replica, lapse)) {
+            doubt(replica, lapse.host());
+        }
+        // A follower that woke while its leader's host was already silent need not wait out a second timeout.
+        if (replica.sleep().isAwake()
+                && replica.sleep().awaitsLeader
+                && replica.failure() == null
+                && !replica.raft().support().reliesOnPulses()
+                && pulses.isLost(lapse.host())
+                && lapse.host().equals(leaderHost(replica))
+                && admitElection(replica)) {
+            groups.input(replica, new LocalInput.LeaderLost());
+            groups.input(replica, new LocalInput.ElectionDue());
         }
     }
 
-    /** Ends the support that rests on those pulses, and queues the sleeping replicas that relied on them. */
-    private void doubt(Lapse lapse) {
-        offers.clear();
-        for (Replica replica : groups.all()) {
-            if (agreements.onLapse(replica, lapse)) {
-                doubt(replica, lapse.host());
-            }
+    /**
+     * Puts a replica to sleep before its idle time is over, so that it renews its support when the pacer admits it. If
+     * thousands did so at once, their heartbeats would time out in the queues, and the elections would keep those long.
+     */
+    private void sleepIfSettled(Replica replica, Lapse lapse) {
+        groups.act();
+        RaftNode raft = replica.raft();
+        if (replica.isActive()
+                && agreements.reliesOn(replica, lapse)
+                && isSettled(replica)
+                && allHostsHibernate(replica)
+                && (raft.role() != RoleKind.LEADER
+                        || raft.suspension().partners(member -> false, timers.protocolNowNs()) != null)) {
+            groups.suspend(replica, Phase.ASLEEP);
         }
     }
 
     private void doubt(Replica replica, String host) {
         boolean leads = replica.raft().role() == RoleKind.LEADER;
         if (leads ? replica.memberOn(host) != 0 : host.equals(leaderHost(replica))) {
-            queueToWake(replica);
-        }
-    }
-
-    private void queueToWake(Replica replica) {
-        if (replica.sleep().phase == Phase.ASLEEP) {
-            replica.sleep().phase = Phase.UNSURE;
-            pacer.enqueue(
-                    replica,
-                    replica.raft().role() != RoleKind.LEADER && campaignsFirst(replica),
-                    timers.protocolNowNs());
+            scheduler.queueToWake(replica);
         }
     }
 
@@ -527,48 +538,12 @@ public final class Hibernation implements SleepPolicy {
                 || pacer.tryAdmit(replica, nowNs)) {
             return true;
         }
-        park(replica);
+        scheduler.park(replica);
         return false;
-    }
-
-    private void park(Replica replica) {
-        groups.input(replica, new LocalInput.LeaderLost());
-        groups.suspend(replica, Phase.PARKED);
-        for (Member member : replica.raft().membership().members().values()) {
-            if (!peers.isOwn(member.hostId()) && !peers.lacksFeature(member.hostId(), Handshake.HIBERNATION)) {
-                pulses.expect(member.hostId(), timers.protocolNowNs());
-            }
-        }
-        pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());
     }
 
     private boolean canReachQuorum(Replica replica) {
         return replica.raft().suspension().hasQuorumWithout(member -> pulses.isLost(replica.hostOf(member)));
-    }
-
-    /** A lost host is back, so the groups that have a member on it get another regular turn. */
-    private void retrySooner(String host) {
-        for (Replica replica : pacer.retries()) {
-            if (replica.memberOn(host) != 0) {
-                replica.sleep().triedElection = false;
-                pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());
-            }
-        }
-    }
-
-    private boolean campaignsFirst(Replica replica) {
-        return firstCandidate(replica) == replica.key().replicaId();
-    }
-
-    /** The group id picks one live voter to go first, which spreads the leaders and avoids split votes; 0 for none. */
-    private long firstCandidate(Replica replica) {
-        List<Long> voters = new ArrayList<>();
-        replica.raft().membership().voters().forEach((id, host) -> {
-            if (!pulses.isLost(host)) {
-                voters.add(id);
-            }
-        });
-        return voters.isEmpty() ? 0 : voters.get(Math.floorMod(replica.key().groupId(), voters.size()));
     }
 
     /** Whether replicas are queued, so that {@link #admitQueued} must be called soon. */
@@ -578,7 +553,7 @@ public final class Hibernation implements SleepPolicy {
 
     public void admitQueued() {
         pacer.admit(timers.protocolNowNs(), replica -> {
-            if (replica.sleep().phase != Phase.UNSURE || campaignsFirst(replica)) {
+            if (replica.sleep().phase != Phase.UNSURE || scheduler.campaignsFirst(replica)) {
                 wakeAndElect(replica);
             } else {
                 wake(replica);

@@ -126,13 +126,14 @@ final class HostPulses {
         return peer != null && peer.lost;
     }
 
-    /** Makes the replica of a group on that host wake, even if this message is lost. */
+    /**
+     * Makes the replica of a group on that host wake, even if this message is lost. It is also sent to a lost host, which may
+     * only be slow, and would check all its groups if it missed one.
+     */
     void sendNotice(String host, long groupId) {
         Peer peer = peer(host);
         peer.sentEpoch++;
-        if (!peer.lost) {
-            outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, true, groupId, timeoutMs));
-        }
+        outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, true, groupId, timeoutMs));
     }
 
     /** Sends the pulses that are due. Called once per {@code periodNs}, so they become due that much earlier. {@code nowNs} is on the engine's clock, because peers do not know when protocol time stops here. */

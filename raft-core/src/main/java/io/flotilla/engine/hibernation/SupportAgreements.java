@@ -167,12 +167,19 @@ final class SupportAgreements {
         }
     }
 
+    /** Whether the replica has an agreement that rests on the pulses that have lapsed. */
+    boolean reliesOn(Replica replica, Lapse lapse) {
+        Support support = replica.raft().support();
+        return support.reliesOnPulses()
+                ? lapse.host().equals(replica.sleep().agreedWith) && lapse.worker() == replica.sleep().leaderWorker
+                : support.liveness(replica.memberOn(lapse.host())) == Liveness.PULSES;
+    }
+
     /** Returns false if the lapse does not concern the replica, because it relies on another worker. */
     boolean onLapse(Replica replica, Lapse lapse) {
         Support support = replica.raft().support();
         if (support.reliesOnPulses()) {
-            boolean concerned =
-                    lapse.host().equals(replica.sleep().agreedWith) && lapse.worker() == replica.sleep().leaderWorker;
+            boolean concerned = reliesOn(replica, lapse);
             if (concerned) {
                 stopRelying(replica, lapse.heardNs());
             }

@@ -20,6 +20,8 @@ import java.util.function.Consumer;
  */
 public final class TransferPacer {
     private static final int MAX_WAITING = 65_536;
+    /** Failing all requests at once would delay the worker's pulses. */
+    private static final int TIMEOUTS_PER_POLL = 2048;
 
     private final ActiveReplicas groups;
     private final Timers timers;
@@ -30,6 +32,8 @@ public final class TransferPacer {
     private final ArrayDeque<TransferRequest> waiting = new ArrayDeque<>();
     /** No waiting request has an earlier deadline. */
     private long earliestDeadlineNs = Long.MAX_VALUE;
+
+    private int timeoutsLeft;
 
     /** @param place gets a request whose turn has come, because its replica may have changed */
     public TransferPacer(
@@ -77,15 +81,18 @@ public final class TransferPacer {
         forgetFinished();
         if (earliestDeadlineNs <= timers.nowNs()) {
             earliestDeadlineNs = Long.MAX_VALUE;
+            timeoutsLeft = TIMEOUTS_PER_POLL;
             waiting.removeIf(this::failIfLate);
         }
-        while (!waiting.isEmpty() && running.size() < maxRunning) {
+        while (!waiting.isEmpty()
+                && running.size() < maxRunning
+                && waiting.element().deadlineNs() > timers.nowNs()) {
             place.accept(waiting.remove());
         }
     }
 
     private boolean failIfLate(TransferRequest request) {
-        if (request.deadlineNs() > timers.nowNs()) {
+        if (request.deadlineNs() > timers.nowNs() || timeoutsLeft-- <= 0) {
             earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
             return false;
         }

@@ -1,0 +1,66 @@
+package io.flotilla.engine.hibernation;
+
+import io.flotilla.codec.Handshake;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.LocalInput;
+import io.flotilla.model.Member;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.SleepState.Phase;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Suspends replicas until the {@link ElectionPacer} admits them, and decides which go first. Owned by the step worker. */
+record ElectionScheduler(
+        ElectionPacer pacer, ActiveReplicas groups, Timers timers, PeerIncarnations peers, HostPulses pulses) {
+
+    /** Suspends a replica that has no leader until its election is admitted. */
+    void park(Replica replica) {
+        groups.input(replica, new LocalInput.LeaderLost());
+        groups.suspend(replica, Phase.PARKED);
+        for (Member member : replica.raft().membership().members().values()) {
+            if (!peers.isOwn(member.hostId()) && !peers.lacksFeature(member.hostId(), Handshake.HIBERNATION)) {
+                pulses.expect(member.hostId(), timers.protocolNowNs());
+            }
+        }
+        pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());
+    }
+
+    /** Queues a sleeping replica to check its peers. Does nothing in other phases. */
+    void queueToWake(Replica replica) {
+        if (replica.sleep().phase == Phase.ASLEEP) {
+            replica.sleep().phase = Phase.UNSURE;
+            pacer.enqueue(
+                    replica,
+                    replica.raft().role() != RoleKind.LEADER && campaignsFirst(replica),
+                    timers.protocolNowNs());
+        }
+    }
+
+    /** A lost host is back, so the groups that have a member on it get another regular turn. */
+    void retrySooner(String host) {
+        for (Replica replica : pacer.retries()) {
+            if (replica.memberOn(host) != 0) {
+                replica.sleep().triedElection = false;
+                pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());
+            }
+        }
+    }
+
+    boolean campaignsFirst(Replica replica) {
+        return firstCandidate(replica) == replica.key().replicaId();
+    }
+
+    /** The group id picks one live voter to go first, which spreads the leaders and avoids split votes; 0 for none. */
+    long firstCandidate(Replica replica) {
+        List<Long> voters = new ArrayList<>();
+        replica.raft().membership().voters().forEach((id, host) -> {
+            if (!pulses.isLost(host)) {
+                voters.add(id);
+            }
+        });
+        return voters.isEmpty() ? 0 : voters.get(Math.floorMod(replica.key().groupId(), voters.size()));
+    }
+}

@@ -1,0 +1,63 @@
+package io.flotilla.engine.hibernation;
+
+import io.flotilla.engine.hibernation.HostPulses.Lapse;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.replica.Replica;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies each lapse of a peer's pulses to all replicas, a limited number per iteration. One long iteration would delay this
+ * worker's own pulses, and so pass the lapse on to the other hosts. Owned by the step worker.
+ */
+final class LapseQueue {
+    private final ActiveReplicas groups;
+    private final int replicasPerTurn;
+    private final BiConsumer<Replica, Lapse> action;
+    /** The lapses that have not begun: at most one for each worker of a peer. */
+    private final ArrayDeque<Lapse> waiting = new ArrayDeque<>();
+
+    private @Nullable Lapse current;
+    private Iterator<Replica> remaining = Collections.emptyIterator();
+
+    LapseQueue(ActiveReplicas groups, int replicasPerTurn, BiConsumer<Replica, Lapse> action) {
+        this.groups = groups;
+        this.replicasPerTurn = replicasPerTurn;
+        this.action = action;
+    }
+
+    /** Queues a lapse, and begins with it at once if no other one is in progress. */
+    void add(Lapse lapse) {
+        if (waiting.stream().noneMatch(each -> each.host().equals(lapse.host()) && each.worker() == lapse.worker())) {
+            waiting.add(lapse);
+        }
+        if (current == null) {
+            run();
+        }
+    }
+
+    /** Continues the work, and returns the number of replicas that it looked at. Unless that is 0, more may be left. */
+    int run() {
+        int count = 0;
+        while (count < replicasPerTurn) {
+            if (current != null && remaining.hasNext()) {
+                Replica replica = remaining.next();
+                if (groups.isHere(replica)) {
+                    action.accept(replica, current);
+                }
+                count++;
+            } else {
+                current = waiting.poll();
+                if (current == null) {
+                    remaining = Collections.emptyIterator();
+                    break;
+                }
+                remaining = groups.all().iterator();
+            }
+        }
+        return count;
+    }
+}
