@@ -77,7 +77,8 @@ public interface Groups {
      * Has every full replica hash its state at the same log index, while writes continue. The state machine must answer
      * {@link StateHash#QUERY}. The check appends one internal entry, so it needs a quorum.
      *
-     * @return a report in which replicas that are down, or not done within the timeout, are listed as failures. Fails with
+     * @return a report in which replicas that are down, make no progress towards that entry for a few seconds, or are
+     *     not done within the timeout are listed as failures. Fails with
      *     {@link FlotillaException.Unsupported} if a member runs an older release
      */
     CompletableFuture<ConsistencyReport> checkConsistency(long groupId, Duration timeout);

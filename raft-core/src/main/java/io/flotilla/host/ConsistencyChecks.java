@@ -133,8 +133,7 @@ final class ConsistencyChecks {
         if (probes.size() >= MAX_PROBES) {
             throw new FlotillaException.Busy(MAX_PROBES + " consistency checks are already running");
         }
-        Probe probe =
-                new Probe(handle.machine(), requests.nowNs() + Request.timeoutNs(Duration.ofNanos(request.getLong())));
+        Probe probe = new Probe(handle, requests.nowNs() + Request.timeoutNs(Duration.ofNanos(request.getLong())));
         probes.put(token, probe);
         handle.machine().atMarker(token, probe);
         return CompletableFuture.completedFuture(new byte[0]);
@@ -146,29 +145,42 @@ final class ConsistencyChecks {
             throw new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED, "the check timed out, or the host restarted during it", null);
         }
-        return probe.answer;
+        // The coordinator collects only after the marker is committed.
+        MarkerWatch.watch(engine, requests, probe.replica, probe.reached, probe.deadlineNs);
+        return probe.reached.thenCompose(nothing -> probe.answer);
     }
 
     /** One replica's part in one check. */
     private final class Probe implements Markers.Action {
+        private final ReplicaHandle replica;
         private final ReplicaMachine machine;
         private final long deadlineNs;
+        /** Completes when the replica has applied the marker; fails if it is no longer expected to. */
+        private final CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
+
         private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
         /** No thread could take the hash, so it is only asked to release its view. */
         private volatile boolean refused;
 
-        Probe(ReplicaMachine machine, long deadlineNs) {
-            this.machine = machine;
+        Probe(ReplicaHandle replica, long deadlineNs) {
+            this.replica = replica;
+            this.machine = replica.machine();
             this.deadlineNs = deadlineNs;
         }
 
         @Override
         public boolean isExpired() {
-            return refused || requests.nowNs() - deadlineNs >= 0 || machine.isStopping();
+            return refused
+                    || reached.isCompletedExceptionally()
+                    || requests.nowNs() - deadlineNs >= 0
+                    || machine.isStopping();
         }
 
         @Override
         public void run(long index) {
+            if (!reached.complete(null)) {
+                return;
+            }
             Runnable task = machine.prepareHash(() -> prepare(index));
             if (task == null) {
                 answer.completeExceptionally(cancelled()); // unless the lookup has answered
@@ -208,8 +220,7 @@ final class ConsistencyChecks {
 
         private FlotillaException cancelled() {
             if (machine.isStopping()) {
-                return new FlotillaException.Unavailable(
-                        Outcome.NOT_APPLIED, "the replica stopped or installed a snapshot during the check", null);
+                return MarkerWatch.stopped();
             }
             return refused
                     ? new FlotillaException.Busy("too many hashes are queued on the host; check again later")

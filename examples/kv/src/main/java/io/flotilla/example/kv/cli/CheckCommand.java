@@ -110,7 +110,7 @@ final class CheckCommand extends ClusterAction {
                 .count();
         return (unchecked == 0
                         ? ""
-                        : "\n" + unchecked + " replicas were not checked; bring back their nodes and run check again.")
+                        : "\n" + unchecked + " replicas were not checked; fix the cause and run check again.")
                 + (unchecked == findings.size()
                         ? "\nNo difference was found among the others."
                         : "\nTo rebuild a node that differs from the majority, stop it, empty its data directory and start it with --join.");
