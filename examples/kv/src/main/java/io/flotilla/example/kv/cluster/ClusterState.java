@@ -210,8 +210,7 @@ record ClusterState(
                 .ifPresent(text -> problems.add(new ClusterStatus.Problem(
                         "warning", text, "flotilla-kv status --groups names the node; if this lasts, read its log")));
         describe(groups, any(replica -> replica.state().equals("lost")), "have lost a replica with its disk")
-                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
-                        "warning", text, "wait while it is rebuilt; the node must run with --join")));
+                .ifPresent(text -> problems.add(new ClusterStatus.Problem("warning", text, rebuildRemedy())));
         describe(
                         groups,
                         any(replica -> replica.move().isEmpty() && replica.lag() > LAGGING_ENTRIES),
@@ -227,6 +226,13 @@ record ClusterState(
                     "the metadata group has no leader, so no replica can move",
                     "bring back the nodes that are down"));
         }
+    }
+
+    private String rebuildRemedy() {
+        String next = config != null && MoveProgress.isPaused(config)
+                ? "no rebuild can start, because " + MoveProgress.PAUSED
+                : "wait while it is rebuilt";
+        return next + "; the node must run with --join";
     }
 
     private static Predicate<ClusterStatus.Group> any(Predicate<ClusterStatus.Replica> condition) {

@@ -10,7 +10,13 @@ import java.util.function.Predicate;
 
 /** Describes replica moves from what the nodes have reported: whether they are in progress, and what blocks them. */
 public final class MoveProgress {
+    static final String PAUSED = "new moves are paused; set balancing.maxMoves above 0 with flotilla-kv config --file";
+
     private MoveProgress() {}
+
+    static boolean isPaused(PlacementConfig config) {
+        return config.balancing().maxMoves() == 0;
+    }
 
     /** Returns why the first blocked one of these groups cannot change its members, and what to do; empty if none is blocked. */
     public static String obstacle(List<ClusterView.Group> groups) {
@@ -31,9 +37,7 @@ public final class MoveProgress {
     /** As {@link #obstacle(List)}; otherwise, whether the configuration keeps the moves of these groups from starting. */
     public static String obstacle(PlacementConfig config, List<ClusterView.Group> groups) {
         String obstacle = obstacle(groups);
-        return obstacle.isEmpty() && config.balancing().maxMoves() == 0
-                ? "new moves are paused; set balancing.maxMoves above 0 with flotilla-kv config --file"
-                : obstacle;
+        return obstacle.isEmpty() && isPaused(config) ? PAUSED : obstacle;
     }
 
     private static String obstacle(ClusterView.Group group) {

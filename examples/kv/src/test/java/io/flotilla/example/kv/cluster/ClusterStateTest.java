@@ -11,6 +11,7 @@ import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.PlacementConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,8 +32,13 @@ class ClusterStateTest {
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test
     Path directory;
 
-    /** Returns the problems that n1 shows, each as "severity: message -> remedy". */
     private List<String> problems(ClusterView view, Set<String> drained) throws KvConfigException {
+        return problems(null, view, drained);
+    }
+
+    /** Returns the problems that n1 shows, each as "severity: message -> remedy". */
+    private List<String> problems(@Nullable PlacementConfig config, ClusterView view, Set<String> drained)
+            throws KvConfigException {
         KvConfig settings = KvConfigReader.read(
                 List.of("--host.id=n1", "--data.dir=" + directory, "--members=n1=127.0.0.1:7001", "--groups=1"));
         Map<String, CompletableFuture<NodeReport>> reports = new TreeMap<>();
@@ -43,7 +50,7 @@ class ClusterStateTest {
                                         "", "", 0, "", "", drained.contains(id), List.of(), 0, 0, Map.of()))
                                 : CompletableFuture.failedFuture(
                                         new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "down", null))));
-        return new ClusterState(settings, null, view, reports, Map.of())
+        return new ClusterState(settings, config, view, reports, Map.of())
                 .status().problems().stream()
                         .map(problem -> problem.severity() + ": " + problem.message() + " -> " + problem.remedy())
                         .toList();
@@ -74,6 +81,21 @@ class ClusterStateTest {
                 .singleElement()
                 .asString()
                 .contains("have lost a replica with its disk", "--join");
+    }
+
+    @Test
+    void lostReplicaIsNotSaidToBeRebuiltWhileMovesArePaused() throws KvConfigException {
+        ClusterView lost = Views.with(Views.lost("n3"));
+
+        assertThat(problems(Views.PAUSED, lost, Set.of()))
+                .filteredOn(problem -> problem.contains("have lost a replica"))
+                .singleElement()
+                .asString()
+                .contains("moves are paused", "set balancing.maxMoves above 0", "--join")
+                .doesNotContain("wait while");
+        assertThat(problems(Views.CONFIG, lost, Set.of()))
+                .anyMatch(problem -> problem.contains("wait while it is rebuilt"))
+                .noneMatch(problem -> problem.contains("paused"));
     }
 
     @Test
