@@ -23,14 +23,33 @@ final class Reachability {
 
     private static final long FAILING_NS = 2_000_000_000L;
 
-    /** A node is unreachable once no answer has arrived for this long, which is longer than an election takes. */
+    /** A node that answered promptly is unreachable after this much silence, which is longer than an election takes. */
     private static final long SILENCE_NS = 4_000_000_000L;
+
+    /**
+     * Pings queue behind writes, so under overload a round trip can grow by seconds from one ping to the next. The allowed
+     * silence therefore grows by this multiple of the slowest recent round trip, up to {@link #MAX_SILENCE_NS}.
+     */
+    private static final int ROUND_TRIPS = 4;
+
+    private static final long MAX_SILENCE_NS = 15_000_000_000L;
+
+    /** A slow round trip counts until a ping is answered this much later. */
+    private static final long RECENT_NS = 10_000_000_000L;
+
+    private record RoundTrip(long durationNs, long endNs) {
+        RoundTrip slowerOrNewer(RoundTrip next) {
+            return next.durationNs >= durationNs || next.endNs - endNs >= RECENT_NS ? next : this;
+        }
+    }
 
     private final Function<String, CompletableFuture<?>> ping;
     private final LongSupplier clockNs;
 
     /** For each node, when the first ping since its last answer was sent. */
     private final Map<String, Long> waitingSinceNs = new ConcurrentHashMap<>();
+
+    private final Map<String, RoundTrip> slowest = new ConcurrentHashMap<>();
 
     Reachability(Function<String, CompletableFuture<?>> ping, LongSupplier clockNs) {
         this.ping = ping;
@@ -40,10 +59,14 @@ final class Reachability {
     /** Pings the nodes, and forgets all others. Does not block. */
     void poll(Set<String> nodes) {
         waitingSinceNs.keySet().retainAll(nodes);
+        slowest.keySet().retainAll(nodes);
         for (String node : nodes) {
-            waitingSinceNs.putIfAbsent(node, clockNs.getAsLong());
+            long sentNs = clockNs.getAsLong();
+            waitingSinceNs.putIfAbsent(node, sentNs);
             var unused = ping.apply(node).whenComplete((answer, failure) -> {
                 if (failure == null || Failure.unwrap(failure) instanceof FlotillaException.Unsupported) {
+                    long nowNs = clockNs.getAsLong();
+                    slowest.merge(node, new RoundTrip(nowNs - sentNs, nowNs), RoundTrip::slowerOrNewer);
                     waitingSinceNs.remove(node);
                 }
             });
@@ -56,7 +79,9 @@ final class Reachability {
     }
 
     boolean isUnreachable(String node) {
-        return isSilentFor(node, SILENCE_NS);
+        RoundTrip recent = slowest.get(node);
+        long extraNs = recent == null ? 0 : ROUND_TRIPS * recent.durationNs;
+        return isSilentFor(node, Math.min(MAX_SILENCE_NS, SILENCE_NS + extraNs));
     }
 
     private boolean isSilentFor(String node, long ns) {

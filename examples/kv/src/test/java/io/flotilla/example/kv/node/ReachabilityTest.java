@@ -60,6 +60,40 @@ class ReachabilityTest {
     }
 
     @Test
+    void nodeWhoseAnswersSlowDownAbruptlyIsReachable() {
+        answerAfter(1);
+        answerAfter(0);
+
+        assertThat(answerAfter(7)).isTrue();
+    }
+
+    @Test
+    void slowNodeIsUnreachableAfterFifteenSecondsOfSilence() {
+        answerAfter(9);
+
+        assertThat(answerAfter(14)).isTrue();
+        assertThat(answerAfter(15)).isFalse();
+    }
+
+    @Test
+    void slowAnswersAreForgottenOnceTheNodeAnswersPromptly() {
+        answerAfter(3);
+        nowNs.addAndGet(10 * SECOND_NS);
+        answerAfter(0);
+
+        assertThat(answerAfter(4)).isFalse();
+    }
+
+    /** Returns whether the node counted as reachable just before its answer. */
+    private boolean answerAfter(int seconds) {
+        peers.poll(Set.of("n2"));
+        nowNs.addAndGet(seconds * SECOND_NS);
+        boolean reachable = !peers.isUnreachable("n2");
+        pings.remove().complete(new byte[0]);
+        return reachable;
+    }
+
+    @Test
     void earlierReleaseWithoutThePingIsReachable() {
         failPing(new FlotillaException.Unsupported("no such service"));
         failPing(new FlotillaException.Unsupported("no such service"));
