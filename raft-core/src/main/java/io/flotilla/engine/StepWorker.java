@@ -123,18 +123,7 @@ public final class StepWorker implements EngineAgent {
         this.userCode = new CallbackExecutor(context.completions(), context.applyPool(), config.applyWithStep());
         PendingForwards forwards = new PendingForwards(number, context.random().nextLong());
         this.uploads = new SnapshotSender(context.transfers(), inbox, timers, groups);
-        this.forwarding = new RequestForwarder(
-                groups,
-                timers,
-                inbox,
-                outbound,
-                userCode,
-                forwards,
-                context.peers(),
-                context.metrics(),
-                uploads::accept,
-                this::place,
-                this::holdBack);
+        this.forwarding = createForwarder(forwards);
         this.saves =
                 new SnapshotSaves(context.saveThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
         this.deletion = new ReplicaDeletion(writes, saves, outbound, userCode, context.destroyed(), context.events());
@@ -182,6 +171,21 @@ public final class StepWorker implements EngineAgent {
         this.reports =
                 new ReportDelivery(context, timers, counters, writes, saves, uploads, records, compaction, peerEvents);
         this.periodic = createPeriodicWork();
+    }
+
+    private RequestForwarder createForwarder(PendingForwards forwards) {
+        return new RequestForwarder(
+                groups,
+                timers,
+                inbox,
+                outbound,
+                userCode,
+                forwards,
+                context.peers(),
+                context.metrics(),
+                uploads::accept,
+                this::place,
+                this::holdBack);
     }
 
     private Hibernation createHibernation() {
