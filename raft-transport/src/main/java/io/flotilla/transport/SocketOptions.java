@@ -16,6 +16,11 @@ record SocketOptions(ByteBufAllocator allocator, int connectTimeoutMs, int userT
     private static final int FIRST_READ_BYTES = 16 << 10;
     private static final int MAX_READ_BYTES = 256 << 10;
 
+    /**
+     * A backlog must move from the socket to the engine's queue. Only there does the engine see it, so that it postpones
+     * its timeouts, and lets pulses pass.
+     */
+    private static final int READS_PER_POLL = 16;
     /** What a connection takes beyond its socket's buffer; more waits in the outbox, where control overtakes data. */
     private static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(256 << 10, 1 << 20);
 
@@ -50,6 +55,7 @@ record SocketOptions(ByteBufAllocator allocator, int connectTimeoutMs, int userT
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(
                         ChannelOption.RECVBUF_ALLOCATOR,
-                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES));
+                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES)
+                                .maxMessagesPerRead(READS_PER_POLL));
     }
 }

@@ -115,10 +115,14 @@ final class ElectionPacer {
         peerProgressNs = nowNs;
     }
 
-    /** Passes queued replicas to {@code wake} while there is room. Those that no longer need a turn are dropped. */
-    void admit(long nowNs, Consumer<Replica> wake) {
-        urgent.removeIf(each -> each.isOver(nowNs));
-        admitted.removeIf(each -> each.isOver(nowNs));
+    /**
+     * Passes queued replicas to {@code wake} while there is room. Those that no longer need a turn are dropped.
+     *
+     * @param backlogNs postpones the expiry of slots, as it postpones the timeouts of their elections
+     */
+    void admit(long nowNs, long backlogNs, Consumer<Replica> wake) {
+        urgent.removeIf(each -> each.isOver(nowNs - backlogNs));
+        admitted.removeIf(each -> each.isOver(nowNs - backlogNs));
         while (admitted.size() < maxAdmitted
                 && (!first.isEmpty() || (!later.isEmpty() && isDue(later.element(), nowNs)))) {
             boolean goesFirst = !first.isEmpty();
@@ -130,12 +134,12 @@ final class ElectionPacer {
                 start(admitted, replica, goesFirst, nowNs, wake);
             }
         }
-        admit(failed, nowNs, wake);
-        admit(unreachable, nowNs, wake);
+        admit(failed, nowNs, backlogNs, wake);
+        admit(unreachable, nowNs, backlogNs, wake);
     }
 
-    private void admit(RetryQueue retry, long nowNs, Consumer<Replica> wake) {
-        retry.slots.removeIf(each -> each.isOver(nowNs));
+    private void admit(RetryQueue retry, long nowNs, long backlogNs, Consumer<Replica> wake) {
+        retry.slots.removeIf(each -> each.isOver(nowNs - backlogNs));
         while (retry.slots.size() < maxAdmitted && !retry.waiting.isEmpty()) {
             Replica replica = retry.waiting.iterator().next();
             retry.waiting.remove(replica);

@@ -552,7 +552,7 @@ public final class Hibernation implements SleepPolicy {
     }
 
     public void admitQueued() {
-        pacer.admit(timers.protocolNowNs(), replica -> {
+        pacer.admit(timers.protocolNowNs(), timers.backlogNs(), replica -> {
             if (replica.sleep().phase != Phase.UNSURE || scheduler.campaignsFirst(replica)) {
                 wakeAndElect(replica);
             } else {

@@ -26,6 +26,8 @@ public final class Leaders {
     /** So long, and two election timeouts, a store may be silent until its leaders have had their chance to hand over. */
     private static final long RESIGN_NS = 7_000_000_000L;
 
+    /** With a stalled store, this many times {@code pacedRounds} leaders start a transfer each second. */
+    private static final int HANDOVER_FACTOR = 4;
     /** One lost message must not cost a leader its regular heartbeats. */
     private static final int UNPACED_ROUNDS = 2;
 
@@ -71,20 +73,27 @@ public final class Leaders {
     void beat() {
         // Many leaders that need heartbeats mean a mass election or many older hosts. More heartbeats would only queue.
         sendsFewer = regular.size() > pacedRounds;
-        beatRegular();
-        beatPaced();
+        int limit = roundLimit();
+        beatRegular(limit);
+        beatPaced(limit);
+    }
+
+    /** A worker that is behind with its frames sends fewer rounds, because their answers would lengthen the backlog. */
+    private int roundLimit() {
+        long periodNs = timers.heartbeatPeriodNs();
+        return (int) Math.max(1, pacedRounds * periodNs / Math.max(periodNs, timers.backlogNs()));
     }
 
     /**
      * Rounds that repeat one that may still be queued are limited, and served in turn. Otherwise their number would grow with the
      * round-trip time, and a long queue between two hosts would keep itself long.
      */
-    private void beatRegular() {
+    private void beatRegular(int limit) {
         int repeats = 0;
         for (int left = regular.size(); left > 0; left--) {
             Replica leader = regular.remove();
             leader.setListed(WorkList.REGULAR_HEARTBEATS, false);
-            if (isDue(leader, Heartbeats.REGULAR) && !(isRepeating(leader) && repeats++ >= pacedRounds)) {
+            if (isDue(leader, Heartbeats.REGULAR) && !(isRepeating(leader) && repeats++ >= limit)) {
                 served.add(leader);
             } else {
                 onChanged(leader);
@@ -100,9 +109,9 @@ public final class Leaders {
                 && groups.policy().mayDelayRound(leader);
     }
 
-    private void beatPaced() {
+    private void beatPaced(int limit) {
         int rounds = 0;
-        for (int left = paced.size(); left > 0 && rounds < pacedRounds; left--) {
+        for (int left = paced.size(); left > 0 && rounds < limit; left--) {
             Replica leader = paced.remove();
             leader.setListed(WorkList.PACED_HEARTBEATS, false);
             if (isDue(leader, Heartbeats.PACED)) {
@@ -188,11 +197,12 @@ public final class Leaders {
     /** Those with a successor that is there give their leadership to it; true if any does. */
     private boolean handOver(long now) {
         boolean underWay = false;
+        int remaining = HANDOVER_FACTOR * pacedRounds;
         for (Replica leader : all()) {
             long successor = successor(leader, now);
             if (successor != 0) {
                 underWay = true;
-                if (!leader.raft().isTransferring()) {
+                if (!leader.raft().isTransferring() && remaining-- > 0) {
                     groups.input(leader, new LocalInput.Transfer(successor));
                 }
             }
