@@ -340,7 +340,7 @@ public final class NodeHost implements AutoCloseable {
      * {@code timeout}; the snapshot may still finish later.
      */
     public CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {
-        return host.requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)), timeout);
+        return host.requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)));
     }
 
     /**
@@ -375,7 +375,7 @@ public final class NodeHost implements AutoCloseable {
      * an entry in its term. Fails with {@link FlotillaException.Unavailable} if the replica fails or is removed first.
      */
     public CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
-        return host.requests.submit(new ReadyRequest(groupId, Request.timeoutNs(timeout)), timeout);
+        return host.requests.submit(new ReadyRequest(groupId, Request.timeoutNs(timeout)));
     }
 
     /**

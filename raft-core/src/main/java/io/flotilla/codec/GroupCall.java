@@ -1,34 +1,34 @@
 package io.flotilla.codec;
 
+import io.flotilla.LeaderInfo;
+import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.MembershipEntry;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An operation that runs on the host of a group's leader. It is routed like a proposal, but never appended to the log.
- * See {@link GroupCallCodec} for its bytes.
+ * An operation that runs on the host of a group's leader, and is not appended to the log. See {@link GroupCallCodec} for
+ * its bytes.
+ *
+ * @param <R> the type of its result
  */
-public sealed interface GroupCall {
-    /** The proposal kind that carries a call. No log entry has this kind. */
-    byte KIND = 127;
-
-    /** The proposal kind that carries a request to a named host; see {@link io.flotilla.HostCalls}. */
-    byte HOST_KIND = 126;
-
-    /** A linearizable read. The answer is the bytes that the state machine returned. */
+public sealed interface GroupCall<R extends @Nullable Object> {
+    /** A linearizable read. The result is the bytes that the state machine returned. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
-    record Query(byte[] query, boolean lease) implements GroupCall {}
+    record Query(byte[] query, boolean lease) implements GroupCall<byte @Nullable []> {}
 
     /** Asks which replica is the leader. */
-    record FindLeader() implements GroupCall {}
+    record FindLeader() implements GroupCall<LeaderInfo> {}
 
     /** A linearizable read of the membership. */
-    record ReadMembership() implements GroupCall {}
+    record ReadMembership() implements GroupCall<MembershipEntry> {}
 
-    /** A membership change. */
-    record Change(MembershipEdit edit) implements GroupCall {}
+    /** A membership change. The result is the new membership. */
+    record Change(MembershipEdit edit) implements GroupCall<Membership> {}
 
     /** A leadership transfer to the voter on {@code hostId}, or if that is empty, to {@code replicaId}. */
-    record Transfer(long replicaId, String hostId) implements GroupCall {}
+    record Transfer(long replicaId, String hostId) implements GroupCall<@Nullable Void> {}
 
     /** Starts to use one {@link io.flotilla.model.GroupFeatures feature}. {@code leaseMs} applies only to leases. */
-    record UseFeature(long feature, int leaseMs) implements GroupCall {}
+    record UseFeature(long feature, int leaseMs) implements GroupCall<@Nullable Void> {}
 }

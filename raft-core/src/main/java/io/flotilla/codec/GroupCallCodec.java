@@ -1,19 +1,23 @@
 package io.flotilla.codec;
 
+import io.flotilla.LeaderInfo;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
+import org.jspecify.annotations.Nullable;
+import io.flotilla.codec.HostResponse.ProposeOk;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.config.Limits;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.spi.BadFrameException;
-import java.nio.ByteBuffer;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Encodes a {@link GroupCall}. Its answer is a proposal result.
+ * Encodes a {@link GroupCall}, and its result in the fields of a {@link ProposeOk}.
  *
  * <pre>
- * u8 operation      arguments                                answer
+ * u8 operation      arguments                                result
  * 1 Query           u8 lease, query to the end               data
  * 2 FindLeader                                               value = replicaId, term, data = hostId
  * 3 ReadMembership                                           index, term, data = membership
@@ -36,24 +40,27 @@ public final class GroupCallCodec {
 
     private GroupCallCodec() {}
 
-    /** Whether an encoded call is a {@link GroupCall.Query}. */
-    public static boolean isQuery(byte[] call) {
-        return call.length > 0 && call[0] == QUERY;
+    /** @throws IllegalArgumentException if a name or address is too long */
+    public static int length(GroupCall<?> call) {
+        return call instanceof GroupCall.Query query ? 2 * Byte.BYTES + query.query().length : encode(call).length;
     }
 
-    /** @throws IllegalArgumentException if a name or address is too long */
-    public static byte[] encode(GroupCall call) {
-        if (call instanceof GroupCall.Query query) {
-            return ByteBuffer.allocate(2 + query.query().length)
-                    .put((byte) QUERY)
-                    .put((byte) (query.lease() ? 1 : 0))
-                    .put(query.query())
-                    .array();
-        }
+    static byte[] encode(GroupCall<?> call) {
         FrameBuffer body = new FrameBuffer();
         body.begin(FrameType.HOST);
         int start = body.position();
-        if (call instanceof GroupCall.Change change) {
+        append(body, call);
+        byte[] bytes = new byte[body.position() - start];
+        body.own().getBytes(start, bytes);
+        return bytes;
+    }
+
+    static void append(FrameBuffer body, GroupCall<?> call) {
+        if (call instanceof GroupCall.Query query) {
+            body.appendByte(QUERY);
+            body.appendByte(query.lease() ? 1 : 0);
+            body.append(query.query(), 0, query.query().length);
+        } else if (call instanceof GroupCall.Change change) {
             putEdit(body, change.edit());
         } else if (call instanceof GroupCall.Transfer transfer) {
             body.appendByte(TRANSFER);
@@ -66,9 +73,6 @@ public final class GroupCallCodec {
         } else {
             body.appendByte(call instanceof GroupCall.FindLeader ? FIND_LEADER : READ_MEMBERSHIP);
         }
-        byte[] bytes = new byte[body.position() - start];
-        body.own().getBytes(start, bytes);
-        return bytes;
     }
 
     private static void putEdit(FrameBuffer body, MembershipEdit edit) {
@@ -88,11 +92,9 @@ public final class GroupCallCodec {
     }
 
     /** @throws BadFrameException if the bytes are not a call that this release knows */
-    public static GroupCall decode(byte[] bytes) throws BadFrameException {
-        PayloadReader body = new PayloadReader();
-        body.wrap(new UnsafeBuffer(bytes), 0, bytes.length);
+    static GroupCall<?> decode(PayloadReader body) throws BadFrameException {
         int operation = body.readByte();
-        GroupCall call = switch (operation) {
+        GroupCall<?> call = switch (operation) {
             case QUERY -> {
                 boolean lease = body.readBoolean();
                 yield new GroupCall.Query(body.readBytes(body.remaining()), lease);
@@ -114,5 +116,40 @@ public final class GroupCallCodec {
         };
         body.requireEnd();
         return call;
+    }
+
+    public static ProposeOk encodeResult(long requestId, @Nullable Object result) {
+        if (result instanceof LeaderInfo leader) {
+            return new ProposeOk(requestId, 0, leader.term(), leader.replicaId(), leader.hostId().getBytes(UTF_8));
+        } else if (result instanceof MembershipEntry entry) {
+            return new ProposeOk(requestId, entry.index(), entry.term(), 0, MembershipCodec.encode(entry.membership()));
+        } else if (result instanceof Membership membership) {
+            return new ProposeOk(requestId, 0, 0, 0, MembershipCodec.encode(membership));
+        }
+        return new ProposeOk(requestId, 0, 0, 0, (byte[]) result);
+    }
+
+    /** @throws BadFrameException if the response is not a result of that call */
+    @SuppressWarnings("unchecked") // each branch yields the result type of its call
+    public static <R extends @Nullable Object> @Nullable R decodeResult(long groupId, GroupCall<R> call, ProposeOk ok)
+            throws BadFrameException {
+        byte[] data = ok.data();
+        if (call instanceof GroupCall.Query) {
+            return (R) data;
+        } else if (call instanceof GroupCall.Transfer || call instanceof GroupCall.UseFeature) {
+            return null;
+        } else if (data == null) {
+            throw new BadFrameException("the result of " + call + " has no data");
+        } else if (call instanceof GroupCall.FindLeader) {
+            return (R) new LeaderInfo(groupId, ok.value(), new String(data, UTF_8), ok.term());
+        }
+        try {
+            Membership membership = MembershipCodec.decode(data);
+            return (R) (call instanceof GroupCall.Change
+                    ? membership
+                    : new MembershipEntry(ok.index(), ok.term(), membership));
+        } catch (CorruptRecordException | IllegalArgumentException e) {
+            throw new BadFrameException(String.valueOf(e.getMessage()));
+        }
     }
 }

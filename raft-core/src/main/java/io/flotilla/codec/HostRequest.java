@@ -18,7 +18,7 @@ public sealed interface HostRequest {
     /** How long the caller will still wait, in milliseconds, at least 0. */
     int timeoutMs();
 
-    /** Hands a read-only payload to the leader. {@code kind} is an {@link EntryKind} or {@link GroupCall#KIND}. */
+    /** Forwards a proposal to the leader. {@code kind} is an {@link EntryKind}, and the payload is read only. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
     record Propose(long requestId, long groupId, long groupUid, int timeoutMs, byte[] payload, byte kind)
             implements HostRequest {
@@ -26,6 +26,31 @@ public sealed interface HostRequest {
             this(requestId, groupId, groupUid, timeoutMs, payload, EntryKind.COMMAND);
         }
     }
+
+    /** Runs a call on the leader's host. */
+    record CallGroup(long requestId, long groupId, long groupUid, int timeoutMs, GroupCall<?> call)
+            implements HostRequest {}
+
+    /** Calls a service of the receiving host; see {@link io.flotilla.HostCalls}. */
+    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    record CallHost(long requestId, int timeoutMs, String service, byte[] request) implements HostRequest {
+        /** In place of a group id. It only selects the step worker that carries host calls. */
+        public static final long WORKER_KEY = Long.MAX_VALUE - 1;
+
+        @Override
+        public long groupId() {
+            return WORKER_KEY;
+        }
+
+        @Override
+        public long groupUid() {
+            return 0;
+        }
+    }
+
+    /** A call that could not be decoded, perhaps one of a later release. It is refused, and never sent. */
+    record Malformed(long requestId, long groupId, long groupUid, int timeoutMs, String problem)
+            implements HostRequest {}
 
     /** As {@link io.flotilla.model.Message.Invite}, for a witness. There is no response. */
     record WitnessInvite(long requestId, long groupId, long groupUid, int timeoutMs, long from, long to, long store)

@@ -37,7 +37,7 @@ import org.agrona.DirectBuffer;
  *   5 SnapshotWanted i64 index
  *   6 SnapshotHeld i64 source, name hostId, i64 index, i64 term, i64 length, i64 checksum
  *   7 Reconfigure  i64 expectedIndex, then as kind 3
- *   8 Propose      u8 kind (3 session entry, 127 group call), payload to the end of the record
+ *   8 Propose      u8 kind (3 session entry, 126 host call, 127 group call), payload to the end of the record
  *   9 WitnessInvite i64 from, i64 to, i64 store
  *  10 WitnessSnapshot i64 index, i64 term, i64 checksum, file to the end of the record
  *  11 Sleep        u8 step (0 offer, 1 accept, 2 wake), i64 term, i64 index, i64 epoch
@@ -65,6 +65,10 @@ public final class RequestCodec {
     private static final int WITNESS_SNAPSHOT = 10;
     private static final int SLEEP = 11;
     private static final int ECHO = 12;
+    /** Calls travel as proposals of these kinds, which no log entry has. */
+    private static final byte GROUP_CALL = 127;
+
+    private static final byte HOST_CALL = 126;
     private static final List<HostRequest.Sleep.Step> STEPS =
             List.of(HostRequest.Sleep.Step.OFFER, HostRequest.Sleep.Step.ACCEPT, HostRequest.Sleep.Step.WAKE);
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
@@ -143,13 +147,7 @@ public final class RequestCodec {
             return readSleep(requestId, groupId, groupUid, body);
         }
         if (kind == PROPOSE_KIND) {
-            byte payloadKind = (byte) body.readByte();
-            if (payloadKind != EntryKind.SESSION
-                    && payloadKind != GroupCall.KIND
-                    && payloadKind != GroupCall.HOST_KIND) {
-                throw new BadFrameException("a proposal cannot have kind " + payloadKind);
-            }
-            return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()), payloadKind);
+            return readWithKind(requestId, groupId, groupUid, timeoutMs, body);
         }
         if (kind == WITNESS_INVITE || kind == WITNESS_SNAPSHOT) {
             return readForWitness(kind, requestId, groupId, groupUid, body);
@@ -179,6 +177,24 @@ public final class RequestCodec {
         return kind == TRANSFER
                 ? new Transfer(requestId, groupId, groupUid, timeoutMs, value)
                 : new SnapshotWanted(requestId, groupId, groupUid, timeoutMs, value);
+    }
+
+    private static HostRequest readWithKind(
+            long requestId, long groupId, long groupUid, int timeoutMs, PayloadReader body) throws BadFrameException {
+        byte kind = (byte) body.readByte();
+        if (kind == EntryKind.SESSION) {
+            return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()), kind);
+        }
+        if (kind != GROUP_CALL && kind != HOST_CALL) {
+            throw new BadFrameException("a proposal cannot have kind " + kind);
+        }
+        try {
+            return kind == HOST_CALL
+                    ? HostCallCodec.decode(requestId, timeoutMs, body)
+                    : new HostRequest.CallGroup(requestId, groupId, groupUid, timeoutMs, GroupCallCodec.decode(body));
+        } catch (BadFrameException e) {
+            return new HostRequest.Malformed(requestId, groupId, groupUid, timeoutMs, String.valueOf(e.getMessage()));
+        }
     }
 
     private static HostRequest readForWitness(int kind, long requestId, long groupId, long groupUid, PayloadReader body)
@@ -303,6 +319,10 @@ public final class RequestCodec {
                     + held.hostId().getBytes(StandardCharsets.UTF_8).length;
         } else if (request instanceof Propose propose) {
             return REQUEST_LENGTH + (propose.kind() == EntryKind.COMMAND ? 0 : Byte.BYTES) + propose.payload().length;
+        } else if (request instanceof HostRequest.CallGroup call) {
+            return REQUEST_LENGTH + Byte.BYTES + GroupCallCodec.length(call.call());
+        } else if (request instanceof HostRequest.CallHost call) {
+            return REQUEST_LENGTH + Byte.BYTES + HostCallCodec.length(call);
         } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
             return REQUEST_LENGTH + 3 * Long.BYTES + snapshot.file().length;
         } else if (request instanceof HostRequest.Sleep) {
@@ -336,6 +356,12 @@ public final class RequestCodec {
                 frame.appendByte(propose.kind());
             }
             frame.append(propose.payload(), 0, propose.payload().length);
+        } else if (request instanceof HostRequest.CallGroup call) {
+            frame.appendByte(GROUP_CALL);
+            GroupCallCodec.append(frame, call.call());
+        } else if (request instanceof HostRequest.CallHost call) {
+            frame.appendByte(HOST_CALL);
+            HostCallCodec.append(frame, call);
         } else if (request instanceof Transfer transfer) {
             frame.appendLong(transfer.target());
         } else if (request instanceof SnapshotPart part) {
@@ -410,6 +436,10 @@ public final class RequestCodec {
     private static int kind(HostRequest request) {
         if (request instanceof Propose propose) {
             return propose.kind() == EntryKind.COMMAND ? PROPOSE : PROPOSE_KIND;
+        } else if (request instanceof HostRequest.CallGroup || request instanceof HostRequest.CallHost) {
+            return PROPOSE_KIND;
+        } else if (request instanceof HostRequest.Malformed) {
+            throw new IllegalArgumentException("cannot send " + request);
         } else if (request instanceof HostRequest.WitnessInvite) {
             return WITNESS_INVITE;
         } else if (request instanceof HostRequest.WitnessSnapshot) {

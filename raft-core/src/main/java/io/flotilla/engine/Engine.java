@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.request.MemoryLimit;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
@@ -28,15 +29,12 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.GroupEvents;
-import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.request.CallerFuture;
-import io.flotilla.request.DistantProposal;
 import io.flotilla.request.Measurements;
-import io.flotilla.request.Proposal;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -67,8 +65,8 @@ import org.slf4j.LoggerFactory;
 public final class Engine {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
 
-    /** Of all proposals under way whose groups have no replica here. */
-    private static final long MAX_DISTANT_BYTES = 64 << 20;
+    /** See {@link #remoteLimit()}. */
+    private static final long MAX_REMOTE_BYTES = 64 << 20;
 
     private static final long SLOW_STORE_MS = 1_000;
 
@@ -81,7 +79,7 @@ public final class Engine {
     private final LogWriter logWriter;
     private final LogReader logReader;
     private final MemoryBudget memory;
-    private final ProposalLimit distantProposals;
+    private final ProposalLimit remoteLimit;
     private final ApplyPool applyPool;
     private final ApplyPool readPool;
     private final SaveThreads saveThreads;
@@ -145,7 +143,7 @@ public final class Engine {
         this.logReader = new LogReader(store, clock);
         EngineConfig engine = config.engine();
         this.memory = new MemoryBudget(engine.maxBytesInMemory());
-        this.distantProposals = new ProposalLimit(MAX_DISTANT_BYTES, memory);
+        this.remoteLimit = new ProposalLimit(MAX_REMOTE_BYTES, memory);
         long stuckNs = TimeUnit.MILLISECONDS.toNanos(engine.stuckAfterMs());
         this.applyPool = new ApplyPool("apply", engine.applyWorkers(), stuckNs, clock);
         this.readPool = new ApplyPool("read", engine.readWorkers(), stuckNs, clock);
@@ -170,7 +168,7 @@ public final class Engine {
                 transfers,
                 new Completions(config.completionExecutor()),
                 new StoreStall(engine.stepWorkers()),
-                distantProposals,
+                remoteLimit,
                 pins,
                 stores::tell,
                 host -> !stores.counts(host),
@@ -362,17 +360,9 @@ public final class Engine {
         return memory;
     }
 
-    /** Queues a proposal or call that another host serves. Returns null, or the reason why it is refused. Any thread. */
-    public @Nullable FlotillaException offerDistant(Proposal proposal, @Nullable String toHost) {
-        if (!proposal.chargeTo(distantProposals)) {
-            return new FlotillaException.Busy(
-                    "too many host calls, and proposals for groups without a replica here, are in flight; back off");
-        }
-        if (worker(workerOf(proposal.groupId())).offer(new DistantProposal(proposal, toHost))) {
-            return null;
-        }
-        proposal.release();
-        return Inbox.full();
+    /** Limits the host calls in flight, and the requests for groups that have no local replica. */
+    public MemoryLimit remoteLimit() {
+        return remoteLimit;
     }
 
     public PeerIncarnations pins() {

@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.engine.routing.RoutingContext;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.DestroyedGroups;
@@ -28,7 +29,7 @@ import java.util.function.Predicate;
 /**
  * The state and services shared by a host's step workers.
  *
- * @param distantProposals limits proposals for groups with no local replica
+ * @param remoteLimit limits host calls, and requests for groups with no local replica
  * @param hostNews sends periodic host-level messages to peers; called by one worker
  * @param awaitsStore whether the messages of a host are dropped until the log store has recorded its restart
  */
@@ -48,7 +49,7 @@ record EngineContext(
         SnapshotTransfers transfers,
         Completions completions,
         StoreStall storeSilence,
-        ProposalLimit distantProposals,
+        ProposalLimit remoteLimit,
         PeerIncarnations pins,
         Consumer<Outbound> hostNews,
         Predicate<String> awaitsStore,
@@ -58,5 +59,9 @@ record EngineContext(
         Measurements metrics) {
     Peers peers() {
         return new Peers(pins, addresses, transport);
+    }
+
+    RoutingContext routing() {
+        return new RoutingContext(peers(), destroyed, remoteLimit, events, metrics, limits.pacedRounds());
     }
 }

@@ -14,7 +14,7 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.RecordKeys;
-import io.flotilla.engine.routing.PendingForwards;
+import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.InboundBatch;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.GroupFeatures;
@@ -235,7 +235,7 @@ final class InboundDispatcher implements TransportListener {
     private void onResponses(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
         @Nullable InboundBatch[] batches = new InboundBatch[engine.workerCount()];
         RequestCodec.decodeResponses(buffer, offset, length, response -> {
-            int worker = PendingForwards.workerOf(response.requestId());
+            int worker = RequestRouter.workerOf(response.requestId());
             if (worker < batches.length) {
                 batchFor(batches, from, length, worker).responses.add(response);
             }

@@ -2,9 +2,6 @@ package io.flotilla.engine;
 
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.identity.PeerIncarnations;
-import io.flotilla.engine.lifecycle.RemovalProbe;
-import io.flotilla.engine.routing.RemoteGroupRouter;
-import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Replica;
 import io.flotilla.spi.Transport;
@@ -12,46 +9,39 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Passes connection changes and the messages of other hosts to the parts of a step worker. Owned by that worker. */
-record PeerEvents(
-        int worker,
-        PeerIncarnations peers,
-        Transport transport,
-        Outbound outbound,
-        RemoteGroupRouter router,
-        RemovalProbe probe,
-        FrameDelivery parts) {
+record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     void deliver(WorkerEvent event) {
         if (event instanceof WorkerEvent.Pulsed pulsed) {
-            parts.hibernation().onPulse(pulsed.pulse(), pulsed.fromHost());
+            parts.hibernation.onPulse(pulsed.pulse(), pulsed.fromHost());
         } else if (event instanceof WorkerEvent.Supported supported) {
-            parts.hibernation().onSupport(supported.support(), supported.fromHost());
+            parts.hibernation.onSupport(supported.support(), supported.fromHost());
         } else if (event instanceof WorkerEvent.Destroyed destroyed) {
             onDestroyed(destroyed.group());
         } else if (event instanceof WorkerEvent.Unreachable lost) {
             onUnreachable(lost.hostId());
         } else if (event instanceof WorkerEvent.AnswersLost lost) {
-            parts.forwarding().onLost(lost.hostId());
+            parts.router.onResponsesLost(lost.hostId());
         } else if (event instanceof WorkerEvent.Connected connected) {
             onConnected(connected.hostId());
         } else if (event instanceof WorkerEvent.Other other) {
-            parts.others().onOther(other.group(), other.fromHost());
+            parts.conflicts.onOther(other.group(), other.fromHost());
         } else if (event instanceof WorkerEvent.Orphaned orphaned) {
-            parts.deletion().answerIfDestroyed(orphaned.orphan().groupId(), orphaned.fromHost());
-            probe.onOrphan(orphaned.orphan(), orphaned.fromHost());
+            parts.deletion.answerIfDestroyed(orphaned.orphan().groupId(), orphaned.fromHost());
+            parts.removalProbe.onOrphan(orphaned.orphan(), orphaned.fromHost());
         } else if (event instanceof WorkerEvent.Wanted wanted) {
-            parts.deletion().answerIfDestroyed(wanted.groupId(), wanted.fromHost());
-            router.onGroupWanted(wanted.groupId(), wanted.fromHost());
+            parts.deletion.answerIfDestroyed(wanted.groupId(), wanted.fromHost());
+            parts.server.serveLookup(wanted.groupId(), wanted.fromHost());
             wakeIfQueued(wanted.groupId());
         } else if (event instanceof WorkerEvent.Located located) {
-            router.onGroupAt(located.at(), located.fromHost());
+            parts.router.onLookupResponse(located.at(), located.fromHost());
         } else if (event instanceof WorkerEvent.MemberQueried queried) {
-            if (!parts.deletion().answerIfDestroyed(queried.query().groupId(), queried.fromHost())) {
-                parts.memberChecks().onQuery(queried.query(), queried.fromHost());
+            if (!parts.deletion.answerIfDestroyed(queried.query().groupId(), queried.fromHost())) {
+                parts.memberChecks.onQuery(queried.query(), queried.fromHost());
             }
         } else if (event instanceof WorkerEvent.MemberAnswered answered) {
-            parts.memberStarts().onAnswer(answered.answer(), answered.fromHost());
+            parts.memberStarts.onAnswer(answered.answer(), answered.fromHost());
         } else if (event instanceof WorkerEvent.PinsChanged) {
-            parts.lifecycle().onPinsChanged();
+            parts.lifecycle.onPinsChanged();
         }
     }
 
@@ -60,11 +50,11 @@ record PeerEvents(
      * hosts that are down, which cannot announce them. Called about once a second.
      */
     void repeatAnnouncements() {
-        Map<String, Transport.ConnectionInfo> connections = new TreeMap<>(transport.connections());
+        Map<String, Transport.ConnectionInfo> connections = new TreeMap<>(parts.context.transport().connections());
         connections.forEach((host, connection) -> {
             Long pin = peers.durablePin(host);
             if (pin != null && connection.connected()) {
-                outbound.send(host, new HostMessage.Pinned(pin));
+                parts.outbound.send(host, new HostMessage.Pinned(pin));
             }
         });
         for (HostMessage.PeerFeatures report : peers.reports().all()) {
@@ -72,7 +62,7 @@ record PeerEvents(
             if (own != null && !own.connected()) {
                 connections.forEach((host, connection) -> {
                     if (connection.connected()) {
-                        outbound.send(host, report);
+                        parts.outbound.send(host, report);
                     }
                 });
             }
@@ -81,36 +71,35 @@ record PeerEvents(
 
     /** A caller on another host waits for the group, so its election goes first. */
     private void wakeIfQueued(long groupId) {
-        Replica replica = parts.groups().find(groupId);
+        Replica replica = parts.groups.find(groupId);
         if (replica != null && replica.sleep().queued) {
-            parts.hibernation().onRequest(replica);
+            parts.hibernation.onRequest(replica);
         }
     }
 
     private void onDestroyed(HostMessage.Destroyed group) {
-        Replica replica = parts.groups().find(group.groupId(), group.groupUid());
+        Replica replica = parts.groups.find(group.groupId(), group.groupUid());
         if (replica != null) {
             replica.destroy();
         }
-        parts.memberStarts().onDestroyed(group.groupId(), group.groupUid());
-        router.onDestroyed(group.groupId());
+        parts.memberStarts.onDestroyed(group.groupId(), group.groupUid());
+        parts.router.onDestroyed(group.groupId());
     }
 
     private void onUnreachable(String host) {
-        parts.groups().leaders().onUnreachable(host);
-        parts.forwarding().onLost(host);
-        router.onUnreachable(host);
+        parts.groups.leaders().onUnreachable(host);
+        parts.router.onUnreachable(host);
     }
 
     private void onConnected(String host) {
-        parts.groups().leaders().recordStores(peers);
-        parts.hibernation().onReachable(host);
+        parts.groups.leaders().recordStores(peers);
+        parts.hibernation.onReachable(host);
         Long pin = peers.durablePin(host);
-        if (pin != null && worker == 0) {
-            outbound.send(host, new HostMessage.Pinned(pin));
+        if (pin != null && parts.number == 0) {
+            parts.outbound.send(host, new HostMessage.Pinned(pin));
             peers.reports().all().stream()
                     .filter(report -> !report.hostId().equals(host))
-                    .forEach(report -> outbound.send(host, report));
+                    .forEach(report -> parts.outbound.send(host, report));
         }
     }
 }

@@ -2,13 +2,6 @@ package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.engine.log.Compaction;
-import io.flotilla.engine.log.PendingWrites;
-import io.flotilla.engine.log.RecordWrites;
-import io.flotilla.engine.snapshot.SnapshotSaves;
-import io.flotilla.engine.snapshot.SnapshotSender;
-import io.flotilla.engine.worker.Counters;
-import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.engine.worker.WriteTask;
 import io.flotilla.model.LocalInput;
@@ -18,72 +11,60 @@ import io.flotilla.replica.Replica;
 import java.util.List;
 
 /** Handles what the host's other threads report to a step worker. Owned by that worker. */
-record ReportDelivery(
-        EngineContext context,
-        Timers timers,
-        Counters counters,
-        PendingWrites writes,
-        SnapshotSaves saves,
-        SnapshotSender uploads,
-        RecordWrites records,
-        Compaction compaction,
-        PeerEvents peers) {
-
-    private FrameDelivery parts() {
-        return peers.parts();
-    }
-
+record ReportDelivery(WorkerParts parts, PeerEvents peers) {
     void deliver(WorkerEvent report) {
         if (report instanceof WorkerEvent.Durable durable) {
             onDurable(durable.task());
         } else if (report instanceof WorkerEvent.Applied applied) {
             onApplied(applied.task());
         } else if (report instanceof WorkerEvent.Captured captured) {
-            saves.onCaptured(captured.task());
+            parts.saves.onCaptured(captured.task());
         } else if (report instanceof WorkerEvent.Offered offered) {
-            parts().downloads().begin(offered.replica(), offered.offer(), offered.fromHost());
+            parts.snapshotFetcher.begin(offered.replica(), offered.offer(), offered.fromHost());
         } else if (report instanceof WorkerEvent.PartStored stored) {
-            parts().downloads().onStored(stored.download(), stored.failure());
+            parts.snapshotFetcher.onStored(stored.download(), stored.failure());
         } else if (report instanceof WorkerEvent.Damaged damaged) {
-            uploads.onDamaged(damaged.replica(), damaged.snapshot());
+            parts.snapshotSender.onDamaged(damaged.replica(), damaged.snapshot());
         } else if (report instanceof WorkerEvent.Saved saved) {
-            saves.onSaved(saved.work(), timers.protocolNowNs());
-            parts().lifecycle().finishStops();
+            parts.saves.onSaved(saved.work(), parts.timers.protocolNowNs());
+            parts.lifecycle.finishStops();
         } else if (report instanceof WorkerEvent.SaveOver) {
-            saves.onRoom();
+            parts.saves.onRoom();
         } else if (report instanceof WorkerEvent.Range range) {
-            parts().groups().onRange(range);
+            parts.groups.onRange(range);
         } else if (report instanceof WorkerEvent.Tell tell) {
-            peers.outbound().send(tell.hostId(), tell.message());
+            parts.outbound.send(tell.hostId(), tell.message());
         } else if (report instanceof WorkerEvent.Answer answer) {
-            parts().forwarding().onAnswer(answer);
+            parts.server.deliver(answer);
+        } else if (report instanceof WorkerEvent.OwnCall call) {
+            parts.server.serve(call.request(), call.hostId());
         } else if (report instanceof WorkerEvent.TakenOut out) {
             takeOutAll(out.reason());
         } else if (report instanceof WorkerEvent.Fenced fenced) {
             takeOutAll(fenced.reason());
-            records.onFenced(fenced.reason());
-            parts().deletion().fail(new FlotillaException.Unavailable(Outcome.UNKNOWN, fenced.reason(), null));
+            parts.records.onFenced(fenced.reason());
+            parts.deletion.fail(new FlotillaException.Unavailable(Outcome.UNKNOWN, fenced.reason(), null));
         } else {
             peers.deliver(report);
         }
     }
 
     private void onDurable(WriteTask task) {
-        writes.onDurable(timers.protocolNowNs());
-        context.storeSilence().heard(peers.worker());
+        parts.writes.onDurable(parts.timers.protocolNowNs());
+        parts.context.storeSilence().heard(parts.number);
         List<LogWrite> durable = task.batch.writes();
         for (int i = 0; i < durable.size(); i++) {
             LogWrite write = durable.get(i);
             for (int j = 0; j < write.blocks().size(); j++) {
-                counters.onLogBytes(write.blocks().get(j).length());
+                parts.counters.onLogBytes(write.blocks().get(j).length());
             }
-            Replica replica = parts().groups().find(write.key().groupId(), write.groupUid());
+            Replica replica = parts.groups.find(write.key().groupId(), write.groupUid());
             if (replica != null && replica.key().equals(write.key())) {
-                parts().groups().input(replica, new LocalInput.Durable(write.writeId()));
-                parts().groups().actIfMany();
+                parts.groups.input(replica, new LocalInput.Durable(write.writeId()));
+                parts.groups.actIfMany();
             }
         }
-        writes.finish(task);
+        parts.writes.finish(task);
     }
 
     /** Work of a state machine came back, perhaps of a replica that is gone meanwhile. */
@@ -91,21 +72,21 @@ record ReportDelivery(
         Replica replica = task.replica();
         boolean synced = task.isSync(); // asked before the replica uses the task again
         String problem = task.syncProblem();
-        if (parts().groups().isHere(replica)) {
-            parts().groups().guarded(replica, task, Replica::onApplied);
-            parts().groups().touch(replica);
+        if (parts.groups.isHere(replica)) {
+            parts.groups.guarded(replica, task, Replica::onApplied);
+            parts.groups.touch(replica);
         } else {
-            replica.onApplied(task, timers.protocolNowNs());
-            parts().lifecycle().finishStops();
+            replica.onApplied(task, parts.timers.protocolNowNs());
+            parts.lifecycle.finishStops();
         }
         if (synced) {
-            compaction.onSynced(replica, problem);
+            parts.compaction.onSynced(replica, problem);
         }
     }
 
     /** No replica takes part any more, for this reason. */
     void takeOutAll(String reason) {
-        parts().groups().takeOutAll(reason);
-        parts().lifecycle().onFenced(reason);
+        parts.groups.takeOutAll(reason);
+        parts.lifecycle.onFenced(reason);
     }
 }

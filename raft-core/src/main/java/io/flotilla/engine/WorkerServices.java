@@ -1,7 +1,7 @@
 package io.flotilla.engine;
 
+import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.FlotillaException;
-import io.flotilla.ProposalResult;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
@@ -9,7 +9,6 @@ import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
 import io.flotilla.engine.log.PendingWrites;
-import io.flotilla.engine.routing.RequestForwarder;
 import io.flotilla.engine.runtime.CallbackExecutor;
 import io.flotilla.engine.snapshot.SnapshotSaves;
 import io.flotilla.engine.snapshot.SnapshotSender;
@@ -42,8 +41,6 @@ import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,18 +58,16 @@ final class WorkerServices implements ReplicaServices {
     private final ActiveReplicas groups;
     private final PendingWrites writes;
     private final Outbound outbound;
-    private final RequestForwarder forwarding;
+    private final RequestRouter router;
     private final CallbackExecutor userCode;
     private final SnapshotSaves saves;
     private final ReplicaDeletion deletion;
     private final SnapshotSender uploads;
-    private final BiPredicate<Request, FlotillaException> holdBack;
     private final boolean applyWithStep;
 
     /** What was logged last with its stack trace: a disk that dies costs many replicas, for one reason. */
     private String traced = "";
 
-    /** @param holdBack takes requests that are about to fail and had better wait */
     WorkerServices(
             Inbox inbox,
             EngineContext context,
@@ -80,24 +75,22 @@ final class WorkerServices implements ReplicaServices {
             ActiveReplicas groups,
             PendingWrites writes,
             Outbound outbound,
-            RequestForwarder forwarding,
+            RequestRouter router,
             CallbackExecutor userCode,
             SnapshotSaves saves,
             ReplicaDeletion deletion,
-            SnapshotSender uploads,
-            BiPredicate<Request, FlotillaException> holdBack) {
+            SnapshotSender uploads) {
         this.inbox = inbox;
         this.context = context;
         this.timers = timers;
         this.groups = groups;
         this.writes = writes;
         this.outbound = outbound;
-        this.forwarding = forwarding;
+        this.router = router;
         this.userCode = userCode;
         this.saves = saves;
         this.deletion = deletion;
         this.uploads = uploads;
-        this.holdBack = holdBack;
         this.applyWithStep = context.config().applyWithStep();
     }
 
@@ -164,13 +157,13 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public void forward(Proposal proposal, String leaderHost, ReplicaHandle origin) {
-        forwarding.send(proposal, leaderHost, origin);
+    public void forward(Proposal proposal, Replica follower) {
+        router.forwardToLeader(proposal, follower);
     }
 
     @Override
-    public void forward(TransferRequest transfer, String leaderHost, ReplicaHandle origin) {
-        forwarding.send(transfer, leaderHost, origin);
+    public void forward(TransferRequest transfer, Replica follower) {
+        router.forward(transfer, follower.leaderHost(), follower.groupUid());
     }
 
     @Override
@@ -190,9 +183,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public void fail(Request request, FlotillaException cause) {
-        if (!holdBack.test(request, cause)) {
-            userCode.fail(request, cause);
-        }
+        router.fail(request, cause);
     }
 
     @Override
@@ -277,21 +268,6 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public boolean isDraining(String hostId) {
         return context.pins().loads().isDraining(hostId, timers.nowNs());
-    }
-
-    @Override
-    public void serve(Proposal call) {
-        CompletableFuture<ProposalResult> result = context.events().onCall(call, call.deadlineNs() - timers.nowNs());
-        // The call may have failed already, and the caller's code must not run on this thread.
-        userCode.run(() -> {
-            var unused = result.whenComplete((answer, cause) -> {
-                if (cause == null) {
-                    call.answer(answer);
-                } else {
-                    call.completeExceptionally(cause);
-                }
-            });
-        });
     }
 
     @Override

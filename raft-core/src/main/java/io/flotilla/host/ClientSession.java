@@ -8,7 +8,6 @@ import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
-import io.flotilla.model.EntryKind;
 import io.flotilla.request.Request;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -88,7 +87,7 @@ final class ClientSession implements Session {
         closed = true;
         byte[] entry = SessionEntry.encode(SessionEntry.CLOSE, id, token, new byte[0]);
         return Futures.map(
-                new RetriedProposal(requests, groupId, EntryKind.SESSION, entry, RetriedProposal.Effect.NONE_YET)
+                new SessionProposal(requests, groupId, entry, RetriedRequest.Effect.NONE_YET)
                         .start(Request.timeoutNs(timeout)),
                 result -> null);
     }
@@ -123,8 +122,8 @@ final class ClientSession implements Session {
     private CompletableFuture<ProposalResult> send(byte[] entry, boolean prepared, long timeoutNs) {
         long sequence = SessionEntry.sequence(entry, 0);
         // A prepared command may have been proposed before, here or elsewhere.
-        RetriedProposal.Effect effect = prepared ? RetriedProposal.Effect.POSSIBLE : RetriedProposal.Effect.NONE_YET;
-        RetriedProposal proposal = new RetriedProposal(requests, groupId, EntryKind.SESSION, entry, effect) {
+        RetriedRequest.Effect effect = prepared ? RetriedRequest.Effect.POSSIBLE : RetriedRequest.Effect.NONE_YET;
+        SessionProposal proposal = new SessionProposal(requests, groupId, entry, effect) {
             @Override
             void beforeAnswer(@Nullable Throwable failure) {
                 setState(sequence, prepared && failure != null ? REPEATABLE : DONE);

@@ -6,7 +6,6 @@ import io.flotilla.HostCalls;
 import io.flotilla.Outcome;
 import io.flotilla.StateHash;
 import io.flotilla.engine.Engine;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
@@ -79,12 +78,11 @@ final class ConsistencyChecks {
                 .forEach(host -> answers.put(
                         host, hosts.call(host, EXPECT, expect, Duration.ofNanos(Math.min(EXPECT_NS, leftNs / 2)))));
         return Futures.settled(answers.values())
-                .thenCompose(all -> new RetriedProposal(
+                .thenCompose(all -> new SessionProposal(
                                 requests,
                                 groupId,
-                                EntryKind.SESSION,
                                 Markers.entry(token),
-                                RetriedProposal.Effect.READ_ONLY)
+                                RetriedRequest.Effect.READ_ONLY)
                         .start(until(deadlineNs).toNanos()))
                 .thenCompose(marked -> {
                     answers.replaceAll((host, expected) -> expected.thenCompose(nothing -> SilenceWatch.watch(

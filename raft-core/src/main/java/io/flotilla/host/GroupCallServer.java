@@ -1,24 +1,18 @@
 package io.flotilla.host;
 
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
-import io.flotilla.ProposalResult;
 import io.flotilla.codec.GroupCall;
-import io.flotilla.codec.GroupCallCodec;
-import io.flotilla.codec.MembershipCodec;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.FeatureRequest;
 import io.flotilla.request.MembershipRequest;
-import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReconfigureRequest;
 import io.flotilla.request.TransferRequest;
-import io.flotilla.spi.BadFrameException;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -29,32 +23,22 @@ public final class GroupCallServer {
 
     private final RequestAdmission requests;
 
-    private final HostCallRouter hostCalls;
-
-    public GroupCallServer(RequestAdmission requests, HostCallRouter hostCalls) {
+    public GroupCallServer(RequestAdmission requests) {
         this.requests = requests;
-        this.hostCalls = hostCalls;
     }
 
     /** Starts the call. The returned future fails only with a {@link FlotillaException}. */
-    public CompletableFuture<ProposalResult> serve(Proposal call, long remainingNs) {
-        if (call.kind() == GroupCall.HOST_KIND) {
-            return hostCalls.serve(call.payload());
-        }
-        CompletableFuture<ProposalResult> result;
+    @SuppressWarnings("unchecked") // run yields the result type of each call
+    public <R extends @Nullable Object> CompletableFuture<R> serve(long groupId, GroupCall<R> call, long remainingNs) {
+        CompletableFuture<R> result;
         try {
-            result = run(
-                    call.groupId(),
-                    GroupCallCodec.decode(call.payload()),
-                    remainingNs - Math.min(REPLY_MARGIN_NS, remainingNs / 10));
-        } catch (BadFrameException e) {
-            result = CompletableFuture.failedFuture(
-                    new FlotillaException.InvalidRequest("malformed call: " + e.getMessage()));
+            long timeoutNs = remainingNs - Math.min(REPLY_MARGIN_NS, remainingNs / 10);
+            result = (CompletableFuture<R>) run(groupId, call, timeoutNs);
         } catch (FlotillaException e) {
             result = CompletableFuture.failedFuture(e);
         }
-        CompletableFuture<ProposalResult> answer = result.exceptionally(cause -> {
-            throw forCaller(call.groupId(), Futures.typed(cause));
+        CompletableFuture<R> answer = result.exceptionally(cause -> {
+            throw forCaller(groupId, Futures.typed(cause));
         });
         return Futures.relay(answer, new CompletableFuture<>());
     }
@@ -77,45 +61,32 @@ public final class GroupCallServer {
         return failure;
     }
 
-    private CompletableFuture<ProposalResult> run(long groupId, GroupCall call, long timeoutNs)
-            throws BadFrameException {
-        Duration timeout = Duration.ofNanos(timeoutNs);
+    private CompletableFuture<?> run(long groupId, GroupCall<?> call, long timeoutNs) {
         ReplicaHandle handle = requests.member(groupId);
         if (call instanceof GroupCall.Query query) {
-            return requests.submit(
-                            new ReadRequest(
-                                    groupId,
-                                    query.query(),
-                                    query.lease() ? ReadRequest.LEASE : ReadRequest.READ_INDEX,
-                                    timeoutNs),
-                            timeout)
-                    .thenApply(GroupCallServer::answerOf);
+            long index = query.lease() ? ReadRequest.LEASE : ReadRequest.READ_INDEX;
+            return requests.submit(new ReadRequest(groupId, query.query(), index, timeoutNs))
+                    .thenApply(GroupCallServer::bytesOf);
         } else if (call instanceof GroupCall.Change change) {
-            return requests.submit(new ReconfigureRequest(groupId, change.edit(), timeoutNs), timeout)
-                    .thenApply(membership -> answerOf(MembershipCodec.encode(membership)));
+            return requests.submit(new ReconfigureRequest(groupId, change.edit(), timeoutNs));
         } else if (call instanceof GroupCall.Transfer transfer) {
-            return requests.submit(new TransferRequest(groupId, target(transfer, handle), timeoutNs, true), timeout)
-                    .thenApply(GroupCallServer::answerOf);
+            return requests.submit(new TransferRequest(groupId, target(transfer, handle), timeoutNs, true));
         } else if (call instanceof GroupCall.UseFeature use) {
             if (Long.bitCount(use.feature()) != 1 || use.leaseMs() < 0 || use.leaseMs() > GroupFeatures.MAX_LEASE_MS) {
-                throw new BadFrameException(use + " is out of range");
+                throw new FlotillaException.InvalidRequest("malformed call: " + use + " is out of range");
             }
-            return requests.submit(new FeatureRequest(groupId, use, timeoutNs), timeout)
-                    .thenApply(GroupCallServer::answerOf);
+            return requests.submit(new FeatureRequest(groupId, use, timeoutNs));
         }
-        return requests.submit(new MembershipRequest(groupId, timeoutNs), timeout)
-                .thenApply(entry -> call instanceof GroupCall.FindLeader
-                        ? leaderAnswer(handle.leader())
-                        : new ProposalResult(
-                                entry.index(), entry.term(), 0, MembershipCodec.encode(entry.membership())));
+        CompletableFuture<MembershipEntry> confirmed = requests.submit(new MembershipRequest(groupId, timeoutNs));
+        return call instanceof GroupCall.FindLeader ? confirmed.thenApply(entry -> knownLeader(handle)) : confirmed;
     }
 
-    private static ProposalResult leaderAnswer(LeaderInfo leader) {
+    private static LeaderInfo knownLeader(ReplicaHandle handle) {
+        LeaderInfo leader = handle.leader();
         if (!leader.isKnown()) {
             throw new FlotillaException.NoLeader(leader.groupId());
         }
-        return new ProposalResult(
-                0, leader.term(), leader.replicaId(), leader.hostId().getBytes(StandardCharsets.UTF_8));
+        return leader;
     }
 
     private static long target(GroupCall.Transfer transfer, ReplicaHandle handle) {
@@ -131,7 +102,7 @@ public final class GroupCallServer {
         return voter;
     }
 
-    private static ProposalResult answerOf(@Nullable Object answer) {
+    private static byte @Nullable [] bytesOf(@Nullable Object answer) {
         if (answer != null && !(answer instanceof byte[])) {
             throw FlotillaException.LookupFailed.remote("the state machine returned "
                     + answer.getClass().getName() + "; it must answer a query from another host with byte[] or null");
@@ -141,6 +112,6 @@ public final class GroupCallServer {
             throw new FlotillaException.PayloadTooBig("the answer has " + bytes.length + " bytes, but at most "
                     + RequestCodec.MAX_RESULT_BYTES + " can be sent to another host; query less, or read on a member");
         }
-        return new ProposalResult(0, 0, 0, bytes == null ? null : bytes.clone());
+        return bytes == null ? null : bytes.clone();
     }
 }

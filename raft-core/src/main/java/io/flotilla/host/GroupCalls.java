@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import io.flotilla.request.GroupCallRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.LeaderInfo;
@@ -8,13 +9,10 @@ import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.codec.GroupCall;
-import io.flotilla.codec.GroupCallCodec;
-import io.flotilla.codec.MembershipCodec;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.runtime.SplitMixRandom;
-import io.flotilla.host.RetriedProposal.Effect;
-import io.flotilla.model.EntryKind;
+import io.flotilla.host.RetriedRequest.Effect;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HostIds;
 import io.flotilla.model.MemberRole;
@@ -25,13 +23,11 @@ import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.MembershipRequest;
-import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReconfigureRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.spi.RandomSource;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -59,7 +55,7 @@ public final class GroupCalls {
         }
         ReadRequest read = new ReadRequest(groupId, query, index, Request.timeoutNs(timeout));
         requests.metrics().countWhenDone(HostMetrics.Operation.READ, read);
-        return requests.submit(read, timeout);
+        return requests.submit(read);
     }
 
     CompletableFuture<@Nullable Object> readOnLeader(long groupId, byte[] query, boolean lease, Duration timeout) {
@@ -71,12 +67,12 @@ public final class GroupCalls {
         }
         CallerFuture<@Nullable Object> answer = new CallerFuture<>();
         requests.metrics().countWhenDone(HostMetrics.Operation.READ, answer);
-        return Futures.relay(query(groupId, query, lease, timeout).thenApply(ProposalResult::data), answer);
+        return Futures.relay(query(groupId, query, lease, timeout).thenApply(bytes -> bytes), answer);
     }
 
     /** A read on the leader that the metrics do not count. */
-    public CompletableFuture<ProposalResult> query(long groupId, byte[] query, boolean lease, Duration timeout) {
-        return retried(groupId, new GroupCall.Query(query, lease), Effect.READ_ONLY, timeout);
+    public CompletableFuture<byte @Nullable []> query(long groupId, byte[] query, boolean lease, Duration timeout) {
+        return retried(groupId, new GroupCall.Query(query.clone(), lease), Effect.READ_ONLY, timeout);
     }
 
     long nextToken() {
@@ -86,19 +82,14 @@ public final class GroupCalls {
     }
 
     public CompletableFuture<LeaderInfo> findLeader(long groupId, Duration timeout) {
-        return Futures.map(
-                retried(groupId, new GroupCall.FindLeader(), Effect.READ_ONLY, timeout),
-                result -> new LeaderInfo(
-                        groupId, result.value(), new String(dataOf(result), StandardCharsets.UTF_8), result.term()));
+        return retried(groupId, new GroupCall.FindLeader(), Effect.READ_ONLY, timeout);
     }
 
     public CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
         if (replicas.member(groupId) != null) {
-            return requests.submit(new MembershipRequest(groupId, Request.timeoutNs(timeout)), timeout);
+            return requests.submit(new MembershipRequest(groupId, Request.timeoutNs(timeout)));
         }
-        return Futures.map(
-                retried(groupId, new GroupCall.ReadMembership(), Effect.READ_ONLY, timeout),
-                result -> new MembershipEntry(result.index(), result.term(), MembershipCodec.decode(dataOf(result))));
+        return retried(groupId, new GroupCall.ReadMembership(), Effect.READ_ONLY, timeout);
     }
 
     /** Submits a membership change, unless the hosts that it names are invalid. */
@@ -119,21 +110,20 @@ public final class GroupCalls {
         }
         // Only the leader can record that the members support witnesses.
         if (local && !(witnesses && !uses(groupId, GroupFeatures.WITNESSES))) {
-            return requests.submit(new ReconfigureRequest(groupId, edit, Request.timeoutNs(timeout)), timeout);
+            return requests.submit(new ReconfigureRequest(groupId, edit, Request.timeoutNs(timeout)));
         }
         return changeOnLeader(groupId, edit, timeout);
     }
 
     /** Submits a valid membership change on the leader's host, even if this host has a replica. */
     public CompletableFuture<Membership> changeOnLeader(long groupId, MembershipEdit edit, Duration timeout) {
-        return Futures.map(
-                once(groupId, new GroupCall.Change(edit), timeout), result -> MembershipCodec.decode(dataOf(result)));
+        return once(groupId, new GroupCall.Change(edit), timeout);
     }
 
     public CompletableFuture<@Nullable Void> transfer(long groupId, long replicaId, Duration timeout) {
         return replicas.member(groupId) != null
-                ? requests.submit(new TransferRequest(groupId, replicaId, Request.timeoutNs(timeout), false), timeout)
-                : Futures.map(once(groupId, new GroupCall.Transfer(replicaId, ""), timeout), result -> null);
+                ? requests.submit(new TransferRequest(groupId, replicaId, Request.timeoutNs(timeout), false))
+                : once(groupId, new GroupCall.Transfer(replicaId, ""), timeout);
     }
 
     public CompletableFuture<@Nullable Void> transfer(long groupId, String hostId, Duration timeout) {
@@ -146,7 +136,7 @@ public final class GroupCalls {
         // A lagging replica may not know the voter yet, so the leader decides.
         return voter != 0
                 ? transfer(groupId, voter, timeout)
-                : Futures.map(once(groupId, new GroupCall.Transfer(0, hostId), timeout), result -> null);
+                : once(groupId, new GroupCall.Transfer(0, hostId), timeout);
     }
 
     /** The id of the voter on a host; 0 if there is none. */
@@ -159,8 +149,7 @@ public final class GroupCalls {
     }
 
     CompletableFuture<@Nullable Void> useFeature(long groupId, long feature, int leaseMs, Duration timeout) {
-        return Futures.map(
-                retried(groupId, new GroupCall.UseFeature(feature, leaseMs), Effect.NONE_YET, timeout), result -> null);
+        return retried(groupId, new GroupCall.UseFeature(feature, leaseMs), Effect.NONE_YET, timeout);
     }
 
     private boolean uses(long groupId, long feature) {
@@ -179,31 +168,31 @@ public final class GroupCalls {
         // A retry may open a second session, which is never used and eventually evicted.
         return Futures.then(
                 supported,
-                nothing -> new RetriedProposal(requests, groupId, EntryKind.SESSION, entry, Effect.NONE_YET)
+                nothing -> new SessionProposal(requests, groupId, entry, Effect.NONE_YET)
                         .start(deadlineNs - requests.nowNs())
                         .thenApply(opened -> new ClientSession(requests, groupId, opened.index(), token)));
     }
 
     public CompletableFuture<ProposalResult> repeat(SessionCommand command, Duration timeout) {
-        RetriedProposal proposal = new RetriedProposal(
-                requests, command.groupId(), EntryKind.SESSION, ClientSession.entryOf(command), Effect.POSSIBLE);
+        SessionProposal proposal = new SessionProposal(
+                requests, command.groupId(), ClientSession.entryOf(command), Effect.POSSIBLE);
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         return proposal.start(Request.timeoutNs(timeout));
     }
 
-    private CompletableFuture<ProposalResult> retried(long groupId, GroupCall call, Effect effect, Duration timeout) {
-        return new RetriedProposal(requests, groupId, GroupCall.KIND, GroupCallCodec.encode(call), effect)
-                .start(Request.timeoutNs(timeout));
+    private <R extends @Nullable Object> CompletableFuture<R> retried(
+            long group, GroupCall<R> call, Effect effect, Duration timeout) {
+        return new RetriedRequest<R>(requests, group, effect) {
+            @Override
+            GroupCallRequest<R> newAttempt(long timeoutNs, long nowNs) {
+                return new GroupCallRequest<>(groupId, call, timeoutNs, Routing.FORWARD);
+            }
+        }.start(Request.timeoutNs(timeout));
     }
 
-    private CompletableFuture<ProposalResult> once(long groupId, GroupCall call, Duration timeout) {
-        Proposal proposal = new Proposal(
-                groupId, GroupCall.KIND, GroupCallCodec.encode(call), Request.timeoutNs(timeout), Routing.FORWARD, 0);
-        requests.offer(proposal);
-        return proposal;
-    }
-
-    private static byte[] dataOf(ProposalResult result) {
-        return Objects.requireNonNull(result.data(), "the answer of the leader has no data");
+    private <R extends @Nullable Object> CompletableFuture<R> once(long groupId, GroupCall<R> call, Duration timeout) {
+        GroupCallRequest<R> request = new GroupCallRequest<>(groupId, call, Request.timeoutNs(timeout), Routing.FORWARD);
+        requests.offer(request);
+        return request;
     }
 }

@@ -94,7 +94,7 @@ public final class HostAssembly {
             this.reads = new HostReads(requests, calls, store);
             this.status =
                     new HostStatus(config.hostId(), engine, transport, lifecycle, replicas, this::placementProblems);
-            events.connect(engine, catalog, lifecycle, new GroupCallServer(requests, hostCalls));
+            events.connect(engine, catalog, lifecycle, new GroupCallServer(requests), hostCalls);
             this.placement = config.placement() ? new HostPlacement(this, store.records()) : null;
             store.releaseRecovered();
             startAgents(clock);

@@ -1,34 +1,26 @@
 package io.flotilla.host;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.util.Objects.requireNonNullElse;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.HostCallRequest;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.HostCalls;
 import io.flotilla.Outcome;
-import io.flotilla.ProposalResult;
-import io.flotilla.Routing;
-import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.engine.Engine;
-import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
-import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link HostCalls}. A call's payload is a length byte, the name of the service, and the request. */
+/** Implements {@link HostCalls}. */
 public final class HostCallRouter implements HostCalls {
     private static final int MAX_REQUEST_BYTES = 1_000_000;
     private static final Pattern NAME = Pattern.compile("[a-z0-9.-]{1,64}");
-    /** Only selects the step worker that carries host calls. */
-    static final long CARRIER_GROUP = Long.MAX_VALUE - 1;
 
     private final Engine engine;
     private final RequestAdmission requests;
@@ -55,12 +47,14 @@ public final class HostCallRouter implements HostCalls {
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        byte[] payload = ByteBuffer.allocate(1 + service.length() + request.length)
-                .put((byte) service.length())
-                .put(service.getBytes(US_ASCII))
-                .put(request)
-                .array();
-        return Futures.map(send(hostId, payload, timeoutNs), result -> requireNonNullElse(result.data(), new byte[0]));
+        HostCallRequest call = new HostCallRequest(hostId, service, request.clone(), timeoutNs);
+        requests.offer(call);
+        CompletableFuture<byte[]> result = call.exceptionally(cause -> {
+            throw cause instanceof FlotillaException.LeadershipLost lost
+                    ? notConnected(hostId, lost.outcome())
+                    : Futures.typed(cause);
+        });
+        return Futures.relay(result, new CallerFuture<>());
     }
 
     private @Nullable FlotillaException refusal(String hostId, String service, byte[] request) {
@@ -77,43 +71,28 @@ public final class HostCallRouter implements HostCalls {
         return known || engine.pins().isOwn(hostId) ? null : notConnected(hostId, Outcome.NOT_APPLIED);
     }
 
-    private CompletableFuture<ProposalResult> send(String hostId, byte[] payload, long timeoutNs) {
-        Proposal call = new Proposal(CARRIER_GROUP, GroupCall.HOST_KIND, payload, timeoutNs, Routing.LOCAL_ONLY, 0);
-        FlotillaException refusal = engine.offerDistant(call, hostId);
-        if (refusal != null) {
-            call.completeExceptionally(refusal);
-        }
-        return call.exceptionally(cause -> {
-            throw cause instanceof FlotillaException.LeadershipLost lost
-                    ? notConnected(hostId, lost.outcome())
-                    : Futures.typed(cause);
-        });
-    }
-
     private static FlotillaException notConnected(String hostId, Outcome outcome) {
         return new FlotillaException.Unavailable(outcome, "host " + hostId + " is not connected", null);
     }
 
     /** Runs a call on this host. The future fails only with a {@link FlotillaException}. */
-    CompletableFuture<ProposalResult> serve(byte[] payload) {
-        return Futures.map(CompletableFuture.completedFuture(payload).thenCompose(this::dispatch), answer -> {
+    CompletableFuture<byte[]> serve(String name, byte[] request) {
+        CompletableFuture<byte[]> result =
+                CompletableFuture.completedFuture(request).thenCompose(bytes -> service(name).serve(bytes));
+        return Futures.map(result, answer -> {
             if (answer.length > RequestCodec.MAX_RESULT_BYTES) {
                 throw new FlotillaException.PayloadTooBig(answer.length, RequestCodec.MAX_RESULT_BYTES);
             }
-            return new ProposalResult(0, 0, 0, answer);
+            return answer;
         });
     }
 
-    private CompletableFuture<byte[]> dispatch(byte[] payload) {
-        if (payload.length == 0 || payload[0] < 1 || payload[0] >= payload.length) {
-            throw new FlotillaException.InvalidRequest("malformed host call of " + payload.length + " bytes");
-        }
-        String name = new String(payload, 1, payload[0], US_ASCII);
+    private Service service(String name) {
         Service service = services.get(name);
         if (service == null) {
             throw new FlotillaException.Unsupported(
                     "host " + engine.identity().hostId() + " has no service " + name + "; it may still be starting");
         }
-        return service.serve(Arrays.copyOfRange(payload, 1 + payload[0], payload.length));
+        return service;
     }
 }

@@ -1,6 +1,6 @@
 package io.flotilla.host;
 
-import io.flotilla.ProposalResult;
+import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.engine.Engine;
@@ -9,7 +9,6 @@ import io.flotilla.engine.worker.Invitation;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
-import io.flotilla.request.Proposal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +19,7 @@ public final class HostEvents implements GroupEvents {
     private final CompletableFuture<ReplicaLifecycle> lifecycle = new CompletableFuture<>();
 
     private final CompletableFuture<GroupCallServer> server = new CompletableFuture<>();
+    private final CompletableFuture<HostCallRouter> hostCalls = new CompletableFuture<>();
     private final CompletableFuture<ReplicaCatalog> catalog = new CompletableFuture<>();
     private final CompletableFuture<Engine> engine = new CompletableFuture<>();
 
@@ -27,7 +27,8 @@ public final class HostEvents implements GroupEvents {
         this.hasResolver = hasResolver;
     }
 
-    public void connect(Engine running, ReplicaCatalog records, ReplicaLifecycle replicas, GroupCallServer calls) {
+    public void connect(Engine running, ReplicaCatalog records, ReplicaLifecycle replicas, GroupCallServer calls, HostCallRouter services) {
+        hostCalls.complete(services);
         engine.complete(running);
         catalog.complete(records);
         server.complete(calls);
@@ -55,8 +56,14 @@ public final class HostEvents implements GroupEvents {
     }
 
     @Override
-    public CompletableFuture<ProposalResult> onCall(Proposal call, long timeoutNs) {
-        return server.join().serve(call, timeoutNs);
+    public <R extends @Nullable Object> CompletableFuture<R> onGroupCall(
+            long groupId, GroupCall<R> call, long timeoutNs) {
+        return server.join().serve(groupId, call, timeoutNs);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> onHostCall(String service, byte[] request) {
+        return hostCalls.join().serve(service, request);
     }
 
     @Override

@@ -105,8 +105,7 @@ public final class LeaderBalancer implements EngineAgent {
                 counts.merge(target, 1, Integer::sum);
                 transfers.add(requests.submit(
                         TransferRequest.optional(
-                                groupId, GroupCalls.voterOn(membership, target), TRANSFER_TIMEOUT.toNanos()),
-                        TRANSFER_TIMEOUT));
+                                groupId, GroupCalls.voterOn(membership, target), TRANSFER_TIMEOUT.toNanos())));
             }
         }
     }

@@ -1,5 +1,8 @@
 package io.flotilla.host;
 
+import io.flotilla.engine.routing.RoutingErrors;
+import io.flotilla.request.HostCallRequest;
+import io.flotilla.request.RoutedRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.Outcome;
@@ -64,43 +67,44 @@ public final class RequestAdmission {
         return proposal;
     }
 
-    /** Queues a proposal, or fails it. */
-    void offer(Proposal proposal) {
-        FlotillaException refusal = refusal(proposal.deadlineNs());
-        refusal = refusal != null ? refusal : enqueue(proposal);
+    /** Gives a request its memory permit and queues it, or fails it. */
+    void offer(RoutedRequest<?> request) {
+        FlotillaException refusal = refusal(request.timeoutNs());
+        refusal = refusal != null ? refusal : acquirePermit(request);
         if (refusal != null) {
-            proposal.completeExceptionally(refusal);
+            request.reject(refusal);
+        } else {
+            enqueue(request);
         }
     }
 
-    private @Nullable FlotillaException enqueue(Proposal proposal) {
-        ReplicaHandle handle = replicas.member(proposal.groupId());
+    /** Returns null, or the reason why the request is refused. */
+    private @Nullable FlotillaException acquirePermit(RoutedRequest<?> request) {
+        boolean forGroup = !(request instanceof HostCallRequest);
+        ReplicaHandle handle = forGroup ? replicas.member(request.groupId()) : null;
         if (handle == null) {
-            if (proposal.routing() == Routing.LOCAL_ONLY) {
-                return noReplica(proposal.groupId());
+            if (forGroup && request.routing() == Routing.LOCAL_ONLY) {
+                return noReplica(request.groupId());
             }
-            return engine.offerDistant(proposal, null);
+            return request.acquirePermit(engine.remoteLimit()) ? null : RoutingErrors.remoteLimitReached();
         }
         if (engine.isStoreFull()) {
             return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
         }
-        if (!proposal.chargeTo(handle.limit())) {
-            return handle.busy();
+        return request.acquirePermit(handle.limit()) ? null : handle.busy();
+    }
+
+    private void enqueue(Request request) {
+        if (!engine.worker(engine.workerOf(request.groupId())).offer(request)) {
+            request.reject(Inbox.full());
         }
-        if (!engine.worker(handle.worker()).offer(proposal)) {
-            proposal.release();
-            return Inbox.full();
-        }
-        return null;
     }
 
     /** Calls {@code then} after a pause, or with a cause if the host is overloaded or closes. */
     void delay(long groupId, long delayNs, CallerFuture.Observer<@Nullable Void> then) {
         DelayRequest delay = new DelayRequest(groupId, delayNs);
         delay.observe(then);
-        if (!engine.worker(engine.workerOf(groupId)).offer(delay)) {
-            delay.completeExceptionally(Inbox.full());
-        }
+        enqueue(delay);
     }
 
     /** False if this host or its replica has failed, so that a retry is pointless. */
@@ -144,16 +148,15 @@ public final class RequestAdmission {
     }
 
     /** Passes a request to the local replica of its group. */
-    public <T extends @Nullable Object> CompletableFuture<T> submit(TimedRequest<T> request, Duration timeout) {
-        FlotillaException refusal = refusal(Request.timeoutNs(timeout));
-        long groupId = request.groupId();
-        if (refusal == null && !lifecycle.isLocal(groupId)) {
-            refusal = noReplica(groupId);
+    public <T extends @Nullable Object> CompletableFuture<T> submit(TimedRequest<T> request) {
+        FlotillaException refusal = refusal(request.timeoutNs());
+        if (refusal == null && !lifecycle.isLocal(request.groupId())) {
+            refusal = noReplica(request.groupId());
         }
         if (refusal != null) {
-            request.completeExceptionally(refusal);
-        } else if (!engine.worker(engine.workerOf(groupId)).offer(request)) {
-            request.completeExceptionally(Inbox.full());
+            request.reject(refusal);
+        } else {
+            enqueue(request);
         }
         return request;
     }

@@ -39,7 +39,7 @@ public final class SnapshotExport {
                     handle.key() + " cannot take a snapshot now: " + handle.words(), null);
         }
         Duration timeout = Limits.MAX_TIMEOUT;
-        engine.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos()), timeout), timeout);
+        engine.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos())), timeout);
         return copyNewest(engine.snapshots(), requests.member(groupId), target, linearizable);
     }
 
@@ -53,7 +53,7 @@ public final class SnapshotExport {
             try {
                 engine.await(
                         requests.submit(
-                                new ReadRequest(groupId, ReadRequest.BARRIER, Request.timeoutNs(timeout)), timeout),
+                                new ReadRequest(groupId, ReadRequest.BARRIER, Request.timeoutNs(timeout))),
                         Limits.MAX_TIMEOUT);
                 return true;
             } catch (FlotillaException.NoLeader | FlotillaException.DeadlineExceeded e) {

@@ -45,11 +45,11 @@ final class PendingChanges {
 
     /**
      * Adds a {@link MembershipRequest}, a {@link FeatureRequest} or a {@link ReconfigureRequest}; or a session's {@link
-     * Proposal} that was not appended because the group seems to have no sessions. Its memory is released when it leaves.
+     * Proposal} that was not appended because the group seems to have no sessions.
      */
     void add(Request request) {
         if (calls.size() >= MAX_CALLS) {
-            fail(
+            services.fail(
                     request,
                     new FlotillaException.Busy(
                             replica.key() + " already has " + MAX_CALLS + " pending membership calls; retry later"));
@@ -88,7 +88,7 @@ final class PendingChanges {
                 services.settle(() -> read.answer(committed));
             } else if (current && call.request instanceof Proposal) {
                 all.remove();
-                fail(call.request, sessionRefusal());
+                services.fail(call.request, sessionRefusal());
             }
         }
     }
@@ -109,13 +109,13 @@ final class PendingChanges {
         calls.removeIf(call -> call.change != null && call.change.onRemoved());
         if (!replica.handle().isDestroyed()) {
             // These had no effect, so a call from another host can be routed to the next leader.
-            takeUnstarted().forEach(request -> fail(request, new FlotillaException.NoLeader(request.groupId())));
+            takeUnstarted().forEach(request -> services.fail(request, new FlotillaException.NoLeader(request.groupId())));
         }
     }
 
     void checkDeadlines(long nowNs) {
         for (Call call : take(each -> each.request.deadlineNs() - nowNs <= 0)) {
-            fail(
+            services.fail(
                     call.request,
                     call.change != null
                             ? call.change.timeout()
@@ -134,20 +134,13 @@ final class PendingChanges {
     }
 
     void fail(FlotillaException cause) {
-        take(call -> true).forEach(call -> fail(call.request, cause));
+        take(call -> true).forEach(call -> services.fail(call.request, cause));
     }
 
     /** Makes the sessions' proposals start again, so that the successor of this replica gets them. */
     void retryProposals() {
         take(call -> call.request instanceof Proposal)
-                .forEach(call -> fail(call.request, new FlotillaException.NoLeader(call.request.groupId())));
-    }
-
-    private void fail(Request request, FlotillaException cause) {
-        if (request instanceof Proposal proposal) {
-            proposal.release();
-        }
-        services.fail(request, cause);
+                .forEach(call -> services.fail(call.request, new FlotillaException.NoLeader(call.request.groupId())));
     }
 
     private List<Call> take(Predicate<Call> which) {

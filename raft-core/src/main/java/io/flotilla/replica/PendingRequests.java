@@ -2,8 +2,6 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.Routing;
-import io.flotilla.codec.GroupCall;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;
@@ -48,9 +46,7 @@ final class PendingRequests {
     private final PendingProposals proposals;
     private final PendingReads reads;
     private final IndexedReads indexedReads = new IndexedReads();
-    /** Some waiting proposal may be a group call, which must not enter the log. */
-    private boolean mayHaveCalls;
-
+    /** Some waiting proposal may belong to a session. */
     private boolean mayHaveSessionEntries;
     /** Lookups that run, or wait for a thread. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
@@ -143,12 +139,11 @@ final class PendingRequests {
 
     void add(Proposal proposal) {
         // Batches are released to this replica's limit, but its predecessor may have admitted the proposal.
-        if (!proposal.chargeTo(handle.limit())) {
+        if (!proposal.acquirePermit(handle.limit())) {
             services.fail(proposal, handle.busy());
             return;
         }
         proposals.waiting().addLast(proposal);
-        mayHaveCalls |= proposal.kind() == GroupCall.KIND;
         mayHaveSessionEntries |= proposal.kind() == EntryKind.SESSION;
     }
 
@@ -179,10 +174,10 @@ final class PendingRequests {
     void add(TransferRequest request, long nowNs) {
         if (raft.role() == RoleKind.LEADER) {
             transfer(request, nowNs);
-        } else if (request.isForwarded() || knownLeader() == 0) {
+        } else if (request.isForwarded() || replica.leaderHost().isEmpty()) {
             services.fail(request, new FlotillaException.NoLeader(key.groupId()));
         } else {
-            services.forward(request, replica.hostOf(raft.leaderId()), handle);
+            services.forward(request, replica);
         }
     }
 
@@ -241,55 +236,25 @@ final class PendingRequests {
 
     private void placeProposals(long nowNs) {
         if (raft.role() == RoleKind.LEADER) {
-            if (mayHaveCalls || (mayHaveSessionEntries && !hasSessions())) {
-                mayHaveCalls = false;
+            if (mayHaveSessionEntries && !hasSessions()) {
                 mayHaveSessionEntries = false;
-                takeCalls();
+                withholdSessionEntries();
             }
             batcher.append(raft, proposals, replica.groupUid(), nowNs, services.metrics());
             return;
         }
-        long leader = knownLeader();
-        for (Proposal proposal : proposals.takeWaiting()) {
-            if (leader != 0 && proposal.routing() != Routing.LOCAL_ONLY) {
-                services.forward(proposal, replica.hostOf(leader), handle);
-                continue;
-            }
-            proposal.release();
-            services.fail(
-                    proposal,
-                    leader == 0
-                            ? new FlotillaException.NoLeader(key.groupId())
-                            : new FlotillaException.NotLeader(handle.leader()));
-        }
+        proposals.takeWaiting().forEach(proposal -> services.forward(proposal, replica));
     }
 
     private boolean hasSessions() {
         return raft.membership().features().supports(GroupFeatures.SESSIONS);
     }
 
-    /** Removes the waiting proposals that must not enter the log, and serves or refuses them. */
-    private void takeCalls() {
-        boolean sessions = hasSessions();
-        List<Proposal> taken = new ArrayList<>(0);
-        proposals
-                .waiting()
-                .removeIf(proposal ->
-                        (proposal.kind() == GroupCall.KIND || (proposal.kind() == EntryKind.SESSION && !sessions))
-                                && taken.add(proposal));
-        for (Proposal proposal : taken) {
-            if (proposal.kind() == GroupCall.KIND) {
-                var unused = proposal.whenComplete((result, cause) -> proposal.release());
-                services.serve(proposal);
-            } else {
-                changes.add(proposal); // a deposed leader may just have missed the first session
-            }
-        }
-    }
-
-    /** The leader, if it is known where it is: one that a membership has removed leads until that is committed, and nobody else tells of it. 0 for none. */
-    private long knownLeader() {
-        return replica.hostOf(raft.leaderId()).isEmpty() ? 0 : raft.leaderId();
+    /** Keeps session entries out of the log of a group without sessions. A deposed leader may have missed the first. */
+    private void withholdSessionEntries() {
+        List<Proposal> withheld = new ArrayList<>(0);
+        proposals.waiting().removeIf(proposal -> proposal.kind() == EntryKind.SESSION && withheld.add(proposal));
+        withheld.forEach(changes::add);
     }
 
     /** The protocol has answered reads, or a transfer. */
@@ -391,7 +356,6 @@ final class PendingRequests {
         changes.onRemoved();
         // These were never appended, so they can be routed to the remaining members.
         for (Proposal proposal : proposals.takeWaiting()) {
-            proposal.release();
             services.fail(proposal, new FlotillaException.NoLeader(key.groupId()));
         }
     }
@@ -404,7 +368,6 @@ final class PendingRequests {
         List<Proposal> appended = new ArrayList<>(0);
         proposals.expire(nowNs, protocolNowNs, waiting, appended);
         for (Proposal proposal : waiting) {
-            proposal.release();
             services.fail(proposal, late(Outcome.NOT_APPLIED));
         }
         List<ReadRequest> lateReads = new ArrayList<>(0);
@@ -475,7 +438,6 @@ final class PendingRequests {
     /** Tells every caller that waits here. */
     void failAll(FlotillaException cause) {
         for (Proposal proposal : proposals.takeWaiting()) {
-            proposal.release();
             services.fail(proposal, cause);
         }
         failAllAppended(cause);

@@ -59,7 +59,7 @@ public final class ProposalBatcher {
             payloads.add(proposal.payload());
             length += EntryBlock.ENTRY_HEADER_LENGTH + proposal.payload().length;
             batched.add(proposal);
-            bytes += proposal.takeCharge();
+            bytes += proposal.takePermit();
             earliest = Math.min(earliest, proposal.deadlineNs());
         }
         Proposal[] slots = batched.toArray(new Proposal[0]);

@@ -136,6 +136,11 @@ public final class Replica extends Scheduled {
         return replicaId == key.replicaId() ? services.hostId() : hosts.hostOf(replicaId);
     }
 
+    /** The leader's host; empty if no leader is known, or only one that the membership has removed. */
+    public String leaderHost() {
+        return hostOf(raft.leaderId());
+    }
+
     // ---- what arrives -----------------------------------------------------------------------------------------------
 
     /**

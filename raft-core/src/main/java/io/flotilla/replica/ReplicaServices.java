@@ -53,11 +53,11 @@ public interface ReplicaServices {
     /** Reads a range of the log; answered by {@link Replica#onRange}. {@code member} 0 is the replica itself, for apply. */
     void readRange(Replica replica, Update.RangeWanted range);
 
-    /** Sends a proposal to the leader's host, once; what {@code origin} admitted is given back with its answer. */
-    void forward(Proposal proposal, String leaderHost, ReplicaHandle origin);
+    /** Forwards a proposal from a follower to its leader, or fails it if that is not possible. */
+    void forward(Proposal proposal, Replica follower);
 
-    /** Sends a transfer request to the leader's host, once. */
-    void forward(TransferRequest transfer, String leaderHost, ReplicaHandle origin);
+    /** Forwards a transfer request to the leader, which the follower must know. */
+    void forward(TransferRequest transfer, Replica follower);
 
     /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
     boolean lacksFeature(String hostId, long feature);
@@ -69,7 +69,7 @@ public interface ReplicaServices {
     @Nullable
     String olderHost(Set<String> members);
 
-    /** Fails a request, where user code runs. */
+    /** Returns a request to the router, which fails it or lets it wait for a leader. */
     void fail(Request request, FlotillaException cause);
 
     /** Runs what completes callers' futures, where user code runs. */
@@ -117,9 +117,6 @@ public interface ReplicaServices {
 
     /** Whether that host has asked not to be given leaderships. */
     boolean isDraining(String hostId);
-
-    /** Runs the group call in {@code call} on this host, whose replica leads, and completes it. */
-    void serve(Proposal call);
 
     /** The id of this host. */
     String hostId();

@@ -2,13 +2,15 @@ package io.flotilla.request;
 
 import io.flotilla.config.Limits;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 
-/** Something that a caller waits for. Goes to the step worker of its group through that worker's request inbox. */
-public sealed interface Request permits TimedRequest, RoutedProposal {
+/**
+ * An operation that a caller waits for. It reaches the step worker of its group through that worker's inbox, and belongs
+ * to one thread at a time.
+ */
+public sealed interface Request permits TimedRequest, PeerRequest {
     long groupId();
 
-    /** What a caller allows, in nanoseconds: at least 0, and no more than {@link Limits#MAX_TIMEOUT}. */
+    /** Converts a caller's timeout to nanoseconds: at least 0, and at most {@link Limits#MAX_TIMEOUT}. */
     static long timeoutNs(Duration timeout) {
         if (timeout.isNegative()) {
             return 0;
@@ -16,15 +18,18 @@ public sealed interface Request permits TimedRequest, RoutedProposal {
         return timeout.compareTo(Limits.MAX_TIMEOUT) > 0 ? Limits.MAX_TIMEOUT.toNanos() : timeout.toNanos();
     }
 
-    /**
-     * The step worker has the request: the time that its caller allowed runs from {@code nowNs}. Called once, so that callers read no
-     * clock; before that, {@link #deadlineNs} is the time allowed.
-     */
+    /** Starts the timeout. The step worker calls this once, so that callers need not read the clock. */
     void start(long nowNs);
 
-    /** When the caller gives up, by the engine's clock. */
+    /** The deadline on the engine's clock. Valid after {@link #start}. */
     long deadlineNs();
 
-    /** What the caller holds; settled once. */
-    CompletableFuture<?> future();
+    /** The future that the caller holds. */
+    TimedRequest<?> future();
+
+    /** Releases the request's memory permit, and fails it on the calling thread. */
+    default void reject(Throwable cause) {
+        future().releasePermit();
+        future().completeExceptionally(cause);
+    }
 }

@@ -1,17 +1,16 @@
 package io.flotilla.request;
 
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A request with a deadline that is also the future its caller holds. */
 public abstract non-sealed class TimedRequest<T extends @Nullable Object> extends CallerFuture<T> implements Request {
     private final long groupId;
-    /** The timeout until {@link #start} is called, then the deadline. */
-    private long deadlineNs;
+    /** The timeout until {@link #start} is called, then the deadline. One field keeps a proposal at 64 bytes. */
+    private long timeNs;
 
     TimedRequest(long groupId, long timeoutNs) {
         this.groupId = groupId;
-        this.deadlineNs = timeoutNs;
+        this.timeNs = timeoutNs;
     }
 
     @Override
@@ -19,18 +18,26 @@ public abstract non-sealed class TimedRequest<T extends @Nullable Object> extend
         return groupId;
     }
 
+    /** The caller's timeout. Valid until {@link #start}. */
+    public final long timeoutNs() {
+        return timeNs;
+    }
+
     @Override
     public final void start(long nowNs) {
-        deadlineNs += nowNs;
+        timeNs += nowNs;
     }
 
     @Override
     public final long deadlineNs() {
-        return deadlineNs;
+        return timeNs;
     }
 
     @Override
-    public final CompletableFuture<?> future() {
+    public final TimedRequest<?> future() {
         return this;
     }
+
+    /** Releases the memory permit, if the request holds one. See {@link RoutedRequest}. */
+    public void releasePermit() {}
 }

@@ -111,7 +111,10 @@ class FeatureFormatsTest {
                         "session entry",
                         new HostRequest.Propose(1, GROUP, UID, 1000, TAIL, EntryKind.SESSION),
                         TAIL.length),
-                request("group call", new HostRequest.Propose(1, GROUP, UID, 1000, TAIL, GroupCall.KIND), TAIL.length),
+                request(
+                        "group call",
+                        new HostRequest.CallGroup(1, GROUP, UID, 1000, new GroupCall.Query(TAIL, true)),
+                        TAIL.length),
                 request("WitnessInvite", new HostRequest.WitnessInvite(0, GROUP, UID, 0, 2, 3, 4), 0),
                 request(
                         "WitnessSnapshot",
@@ -308,8 +311,14 @@ class FeatureFormatsTest {
         }
     }
 
-    private static Format call(String name, GroupCall call, int tailBytes) {
-        return new Format("call " + name, call, () -> GroupCallCodec.encode(call), GroupCallCodec::decode, tailBytes);
+    private static Format call(String name, GroupCall<?> call, int tailBytes) {
+        return new Format("call " + name, call, () -> GroupCallCodec.encode(call), FeatureFormatsTest::decodeCall, tailBytes);
+    }
+
+    private static GroupCall<?> decodeCall(byte[] bytes) throws BadFrameException {
+        PayloadReader body = new PayloadReader();
+        body.wrap(new UnsafeBuffer(bytes), 0, bytes.length);
+        return GroupCallCodec.decode(body);
     }
 
     private static Format stored(String name, StoredRecord value, int tailBytes) {

@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.spi.Transport;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.identity.AddressBook;
@@ -32,6 +33,11 @@ final class StillWorker {
     private StillWorker() {}
 
     static StepWorker make() throws Exception {
+        return new StepWorker(0, context(new CapturedTransport()));
+    }
+
+    /** The context of host "h1", whose callbacks run on the calling thread. */
+    static EngineContext context(Transport transport) throws Exception {
         Clock clock = () -> 1;
         SeededRandom random = new SeededRandom(1);
         LogWriter writer = new LogWriter(
@@ -41,14 +47,12 @@ final class StillWorker {
                 LogWriter.Companion.NONE,
                 Measurements.OFF);
         ApplyPool pool = new ApplyPool("apply", 1, Long.MAX_VALUE, clock);
-        return new StepWorker(
-                0,
-                new EngineContext(
+        return new EngineContext(
                         EngineConfig.DEFAULT,
                         InternalLimits.PRODUCTION,
                         clock,
                         random,
-                        new CapturedTransport(),
+                        transport,
                         writer,
                         new LogReader(new InMemoryDisk().factory().open(Path.of("in-memory")), clock),
                         pool,
@@ -66,6 +70,6 @@ final class StillWorker {
                         GroupEvents.NONE,
                         new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>()),
                         new DestroyedGroups(Map.of()),
-                        Measurements.OFF));
+                        Measurements.OFF);
     }
 }

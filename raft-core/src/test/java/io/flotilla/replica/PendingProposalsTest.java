@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.model.EntryKind;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.Routing;
@@ -101,13 +102,13 @@ class PendingProposalsTest {
     }
 
     private static Proposal proposal(long deadlineNs) {
-        return new Proposal(1, new byte[1], deadlineNs, Routing.FORWARD);
+        return new Proposal(1, EntryKind.COMMAND, new byte[1], deadlineNs, Routing.FORWARD, 0);
     }
 
     private static ProposalBatch batch(long firstIndex, int count) {
         Proposal[] slots = new Proposal[count];
         for (int i = 0; i < count; i++) {
-            slots[i] = new Proposal(1, new byte[] {(byte) i}, 1_000_000_000L, Routing.FORWARD);
+            slots[i] = new Proposal(1, EntryKind.COMMAND, new byte[] {(byte) i}, 1_000_000_000L, Routing.FORWARD, 0);
         }
         return new ProposalBatch(firstIndex, 1, slots, count, Long.MAX_VALUE, 0);
     }

@@ -121,6 +121,8 @@ public final class Network {
 
     private static HostResponse lieOf(HostRequest request) {
         return request instanceof HostRequest.Propose
+                        || request instanceof HostRequest.CallGroup
+                        || request instanceof HostRequest.CallHost
                 ? new HostResponse.ProposeOk(request.requestId(), 1, 1, 1, null)
                 : new HostResponse.TransferOk(request.requestId());
     }

@@ -256,6 +256,7 @@ public final class Hibernation implements SleepPolicy {
     // ---- waking -----------------------------------------------------------------------------------------------------
 
     /** As {@link #onRequest(Replica)}, but a request that needs no leader starts no election, and so never waits. */
+    @Override
     public boolean onRequest(Replica replica, Request request) {
         if (replica.sleep().phase == Phase.PARKED
                 && (request instanceof SnapshotRequest || (request instanceof ReadRequest read && read.index() >= 0))) {

@@ -2,7 +2,7 @@ package io.flotilla.engine.lifecycle;
 
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.identity.Peers;
-import io.flotilla.engine.routing.RequestForwarder;
+import io.flotilla.engine.routing.PeerRequestServer;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Outbound;
@@ -31,7 +31,7 @@ public final class Drainer {
     private final Timers timers;
     private final Outbound outbound;
     private final Peers peers;
-    private final RequestForwarder forwarder;
+    private final PeerRequestServer server;
     private final List<Waiter> waiters = new ArrayList<>(0);
     /** By group: the host of the latest transfer, which is avoided if that transfer fails. */
     private final Map<Long, String> targets = new TreeMap<>();
@@ -46,12 +46,12 @@ public final class Drainer {
     private long busyAtNs;
     private long received;
 
-    public Drainer(ActiveReplicas groups, Timers timers, Outbound outbound, Peers peers, RequestForwarder forwarder) {
+    public Drainer(ActiveReplicas groups, Timers timers, Outbound outbound, Peers peers, PeerRequestServer server) {
         this.groups = groups;
         this.timers = timers;
         this.outbound = outbound;
         this.peers = peers;
-        this.forwarder = forwarder;
+        this.server = server;
     }
 
     public void begin(Control.Drain drain) {
@@ -99,9 +99,9 @@ public final class Drainer {
         if (waiters.isEmpty()) {
             return;
         }
-        if (handOver() || queueSleepingLeaders() || forwarder.isServing() || forwarder.received() != received) {
+        if (handOver() || queueSleepingLeaders() || server.isServing() || server.received() != received) {
             busyAtNs = timers.nowNs();
-            received = forwarder.received();
+            received = server.received();
         }
         answer(timers.nowNs() - busyAtNs >= QUIET_NS);
     }

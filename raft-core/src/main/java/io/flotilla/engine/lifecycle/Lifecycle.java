@@ -1,5 +1,7 @@
 package io.flotilla.engine.lifecycle;
 
+import io.flotilla.engine.routing.RequestRouter;
+import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -27,7 +29,6 @@ import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
-import io.flotilla.request.Request;
 import io.flotilla.spi.RandomSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +38,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,15 +80,11 @@ public final class Lifecycle {
     private final ProposalBatcher batcher = new ProposalBatcher();
     private final SnapshotInstaller installs;
 
-    private final TreeMap<Long, Control.Start> bootstrapping = new TreeMap<>();
-    private final TreeMap<Long, Control.Start> waiting = new TreeMap<>();
+    private final StartingReplicas starting;
     /** By waiting group: the initial members that have accepted this store in an answer, instead of by pinning it. */
     private final TreeMap<Long, Set<String>> acceptedBy = new TreeMap<>();
 
-    private final TreeMap<Long, Control.Start> quarantined = new TreeMap<>();
-    /** Groups that this host waits to become a member of. */
-    private final TreeSet<Long> expected = new TreeSet<>();
-    /** Those of them that have spoken to this host: its start is on the way, or has failed. */
+    /** The groups that have invited this host, and whose start is in progress or has failed. */
     private final TreeSet<Long> invited = new TreeSet<>();
 
     private final ArrayList<Stopping> stopping = new ArrayList<>(0);
@@ -102,11 +98,13 @@ public final class Lifecycle {
             Host host,
             Timers timers,
             ActiveReplicas groups,
+            StartingReplicas starting,
             PendingWrites writes,
             ReplicaServices services,
             SnapshotSaves saves,
             RaftObserver observer,
-            Consumer<Request> place) {
+            RequestRouter router) {
+        this.starting = starting;
         this.host = host;
         this.timers = timers;
         this.groups = groups;
@@ -114,38 +112,31 @@ public final class Lifecycle {
         this.services = services;
         this.observer = observer;
         this.installs = new SnapshotInstaller(
-                host.transfers(), host.events(), groups, writes, services, saves, this::startCaretaker, place);
-    }
-
-    /** The start that has not led to a replica yet, or never will; null if there is none of that group. */
-    Control.@Nullable Start early(long groupId) {
-        Control.Start start = waiting.get(groupId);
-        start = start != null ? start : bootstrapping.get(groupId);
-        return start != null ? start : quarantined.get(groupId);
+                host.transfers(), host.events(), groups, starting, writes, services, saves, this::startCaretaker, router);
     }
 
     /** The replica that waits for other founders; null if none of that group does. */
     @Nullable
     ReplicaHandle waiting(long groupId) {
-        Control.Start start = waiting.get(groupId);
+        Control.Start start = starting.waiting.get(groupId);
         return start == null ? null : start.handle();
     }
 
     /** This host waits to become a member of the group. */
     public void expect(long groupId) {
-        expected.add(groupId);
+        starting.joining.add(groupId);
         invited.remove(groupId);
     }
 
-    /** True if a replica of the group will be here, which is not yet. */
+    /** Whether a replica of the group is expected, although there is no start for it yet. */
     boolean isExpected(long groupId) {
-        return expected.contains(groupId) || installs.isUnderWay(groupId);
+        return starting.isExpected(groupId);
     }
 
     /** A leader invites the store with incarnation {@code store} to run a replica. */
     public void onInvitation(Invitation invitation, long store) {
         long groupId = invitation.groupId();
-        boolean wanted = expected.contains(groupId) || (host.events().hasResolver() && groups.find(groupId) == null);
+        boolean wanted = starting.joining.contains(groupId) || (host.events().hasResolver() && groups.find(groupId) == null);
         if (wanted
                 && host.pins().isOwn(store)
                 && fenced == null
@@ -166,15 +157,15 @@ public final class Lifecycle {
 
     public void start(Control.Start start) {
         long groupId = start.handle().config().groupId();
-        expected.remove(groupId);
+        starting.joining.remove(groupId);
         invited.remove(groupId);
-        if (installs.isUnderWay(groupId)) {
+        if (starting.isInstalling(groupId)) {
             replaceCaretaker(start);
             return;
         }
         String quarantine = start.quarantine();
         if (quarantine != null) {
-            quarantined.put(groupId, start);
+            starting.quarantined.put(groupId, start);
             start.handle().publishQuarantine(quarantine);
             return;
         }
@@ -183,11 +174,11 @@ public final class Lifecycle {
             admit(start);
             return;
         }
-        bootstrapping.put(groupId, start);
+        starting.bootstrapping.put(groupId, start);
         writes.add(start.bootstrap());
         start.records().forEach(writes::add);
         writes.whenDurable(() -> {
-            if (bootstrapping.remove(groupId, start)) {
+            if (starting.bootstrapping.remove(groupId, start)) {
                 admit(start);
             }
         });
@@ -213,7 +204,7 @@ public final class Lifecycle {
                                 ? "completed a handshake with this host: "
                                 : "accepted this host's new store for the group: ")
                         + missing + "; every initial member must be up once to bootstrap the group");
-        waiting.put(groupId, start);
+        starting.waiting.put(groupId, start);
     }
 
     private List<String> missing(Control.Start start) {
@@ -225,18 +216,18 @@ public final class Lifecycle {
 
     /** The groups whose replica waits for other initial members. A view. */
     NavigableSet<Long> waitingGroups() {
-        return waiting.navigableKeySet();
+        return starting.waiting.navigableKeySet();
     }
 
     /** The hosts for which the group's replica waits; empty if it does not wait. */
     List<String> missing(long groupId) {
-        Control.Start start = waiting.get(groupId);
+        Control.Start start = starting.waiting.get(groupId);
         return start == null ? List.of() : missing(start);
     }
 
     /** An initial member has accepted this store for a replica that waits. */
     void onAccepted(long groupId, String peer) {
-        Control.Start start = waiting.remove(groupId);
+        Control.Start start = starting.waiting.remove(groupId);
         if (start != null) {
             acceptedBy.computeIfAbsent(groupId, id -> new TreeSet<>()).add(peer);
             admit(start);
@@ -253,8 +244,8 @@ public final class Lifecycle {
 
     /** Starts what waited for hosts that have met ours since. */
     public void onPinsChanged() {
-        List<Control.Start> all = new ArrayList<>(waiting.values());
-        waiting.clear();
+        List<Control.Start> all = new ArrayList<>(starting.waiting.values());
+        starting.waiting.clear();
         all.forEach(this::admit);
     }
 
@@ -373,10 +364,10 @@ public final class Lifecycle {
         InitialState from =
                 caretaker.raft().restart().withAppliedIndex(start.start().appliedIndex());
         Control.Start next = new Control.Start(start.handle(), from, null, List.of(), List.of(), null);
-        bootstrapping.put(groupId, next);
+        starting.bootstrapping.put(groupId, next);
         start.records().forEach(writes::add);
         writes.afterAll(() -> {
-            if (bootstrapping.remove(groupId, next)) {
+            if (starting.bootstrapping.remove(groupId, next)) {
                 run(next);
             }
         });
@@ -386,7 +377,7 @@ public final class Lifecycle {
 
     public void stop(Control.Stop stop) {
         promise(stop.done());
-        expected.remove(stop.groupId());
+        starting.joining.remove(stop.groupId());
         invited.remove(stop.groupId());
         Control.Start early = takeEarly(stop.groupId());
         if (early != null) {
@@ -396,7 +387,7 @@ public final class Lifecycle {
             return;
         }
         Replica replica =
-                installs.isUnderWay(stop.groupId()) ? installs.cancel(stop.groupId()) : groups.remove(stop.groupId());
+                starting.isInstalling(stop.groupId()) ? installs.cancel(stop.groupId()) : groups.remove(stop.groupId());
         if (replica == null) {
             leave(stop, false, () -> early == null ? null : early.start());
             return;
@@ -416,10 +407,7 @@ public final class Lifecycle {
 
     private Control.@Nullable Start takeEarly(long groupId) {
         acceptedBy.remove(groupId);
-        Control.Start one = waiting.remove(groupId);
-        Control.Start other = bootstrapping.remove(groupId);
-        Control.Start third = quarantined.remove(groupId);
-        return one != null ? one : other != null ? other : third;
+        return starting.remove(groupId);
     }
 
     /** Work on another thread has ended, perhaps the last of a replica that stops. */
@@ -475,6 +463,6 @@ public final class Lifecycle {
 
     /** Tells how many come and go. */
     public void tell(Gauges load) {
-        load.add("starts_and_stops", waiting.size() + bootstrapping.size() + stopping.size() + leaving.size());
+        load.add("starts_and_stops", starting.waiting.size() + starting.bootstrapping.size() + stopping.size() + leaving.size());
     }
 }

@@ -3,7 +3,6 @@ package io.flotilla.engine.runtime;
 import io.flotilla.FlotillaException;
 import io.flotilla.replica.Completions;
 import io.flotilla.request.CallerFuture;
-import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -40,18 +39,10 @@ public final class CallbackExecutor {
         }
     }
 
-    /** Fails a request, which tells its caller. */
+    /** Releases the memory permit of a request, and fails it. */
     public void fail(Request request, FlotillaException cause) {
+        request.future().releasePermit();
         run(() -> request.future().completeExceptionally(cause));
-    }
-
-    /** Fails a request that has not reached a replica, and releases its memory. */
-    public void refuse(Request request, FlotillaException cause) {
-        Proposal proposal = Proposal.of(request);
-        if (proposal != null) {
-            proposal.release();
-        }
-        fail(request, cause);
     }
 
     /** Runs {@code work} on an apply thread. */

@@ -2,7 +2,7 @@ package io.flotilla.engine.snapshot;
 
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
-import io.flotilla.engine.routing.RequestForwarder;
+import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Download;
 import io.flotilla.engine.worker.Inbox;
@@ -10,7 +10,7 @@ import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.Message.SnapshotOffer;
 import io.flotilla.replica.Replica;
-import io.flotilla.request.PartRequest;
+import io.flotilla.request.ChunkRequest;
 import io.flotilla.snapshot.CorruptSnapshotException;
 import io.flotilla.snapshot.IncomingSnapshot;
 import io.flotilla.snapshot.SnapshotHeader;
@@ -42,7 +42,7 @@ public final class SnapshotFetcher {
     private final Inbox inbox;
     private final Timers timers;
     private final ActiveReplicas groups;
-    private final RequestForwarder forwarding;
+    private final RequestRouter router;
     private final SnapshotInstaller installs;
     private final TreeMap<Long, Download> byGroup = new TreeMap<>();
 
@@ -51,13 +51,13 @@ public final class SnapshotFetcher {
             Inbox inbox,
             Timers timers,
             ActiveReplicas groups,
-            RequestForwarder forwarding,
+            RequestRouter router,
             SnapshotInstaller installs) {
         this.transfers = transfers;
         this.inbox = inbox;
         this.timers = timers;
         this.groups = groups;
-        this.forwarding = forwarding;
+        this.router = router;
         this.installs = installs;
     }
 
@@ -135,12 +135,12 @@ public final class SnapshotFetcher {
     }
 
     /** Completed by this worker. */
-    private PartRequest ask(Download download, long offset) {
+    private ChunkRequest ask(Download download, long offset) {
         SnapshotOffer offer = download.offer();
-        PartRequest part = new PartRequest(
+        ChunkRequest part = new ChunkRequest(
                 offer.groupId(), offer.from(), offer.index(), offer.checksum(), offset, PART_TIMEOUT_NS);
         part.start(timers.nowNs());
-        forwarding.send(part, download.fromHost(), download.replica.handle());
+        router.forward(part, download.fromHost(), download.replica.groupUid());
         return part;
     }
 

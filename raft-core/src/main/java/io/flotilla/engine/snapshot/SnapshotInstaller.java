@@ -1,5 +1,7 @@
 package io.flotilla.engine.snapshot;
 
+import io.flotilla.engine.routing.RequestRouter;
+import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
@@ -20,14 +22,12 @@ import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
-import io.flotilla.request.Request;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,23 +86,24 @@ public final class SnapshotInstaller {
     private final SnapshotTransfers transfers;
     private final GroupEvents events;
     private final ActiveReplicas groups;
+    private final StartingReplicas starting;
     private final PendingWrites writes;
     private final ReplicaServices services;
     private final SnapshotSaves saves;
     private final Caretakers caretakers;
-    private final Consumer<Request> place;
+    private final RequestRouter router;
     private final TreeMap<Long, Install> byGroup = new TreeMap<>();
 
-    /** @param place gets the requests that wait until the replica can serve */
     public SnapshotInstaller(
             SnapshotTransfers transfers,
             GroupEvents events,
             ActiveReplicas groups,
+            StartingReplicas starting,
             PendingWrites writes,
             ReplicaServices services,
             SnapshotSaves saves,
             Caretakers caretakers,
-            Consumer<Request> place) {
+            RequestRouter router) {
         this.transfers = transfers;
         this.events = events;
         this.groups = groups;
@@ -110,12 +111,13 @@ public final class SnapshotInstaller {
         this.services = services;
         this.saves = saves;
         this.caretakers = caretakers;
-        this.place = place;
+        this.router = router;
+        this.starting = starting;
     }
 
-    /** True from the moment when the replica leaves until it goes on. */
-    public boolean isUnderWay(long groupId) {
-        return byGroup.containsKey(groupId);
+    private @Nullable Install remove(long groupId) {
+        starting.installing.remove(groupId);
+        return byGroup.remove(groupId);
     }
 
     /** The snapshot is here, whole, and the replica lacks it. */
@@ -123,7 +125,8 @@ public final class SnapshotInstaller {
         Install install = new Install(replica, header, record);
         groups.remove(record.groupId());
         byGroup.put(record.groupId(), install);
-        replica.takeRepeatable().forEach(place);
+        starting.installing.add(record.groupId());
+        replica.takeRepeatable().forEach(router::dispatch);
         replica.failPending(new FlotillaException.Unavailable(
                 Outcome.UNKNOWN, replica.key() + " " + install.words() + "; try again", null));
         replica.handle().machine().stopSaving();
@@ -141,7 +144,7 @@ public final class SnapshotInstaller {
                 install.writing = true;
                 writes.afterAll(() -> replaceLog(install));
             } else { // its machine has failed at the last: it stays what it is, and visible
-                byGroup.remove(install.record.groupId());
+                remove(install.record.groupId());
                 saves.delete(install.record.name());
                 groups.add(install.replica);
             }
@@ -185,7 +188,7 @@ public final class SnapshotInstaller {
         }
         Control.Stop stop = install.stop;
         if (stop != null) {
-            byGroup.remove(install.record.groupId());
+            remove(install.record.groupId());
             services.settle(() -> stop.done().complete(next));
             return;
         }
@@ -245,7 +248,7 @@ public final class SnapshotInstaller {
 
     /** The replica goes on, with a state machine that has recovered: the caretaker's log is its own. Null if there was none. */
     public @Nullable Replica end(long groupId) {
-        Install install = byGroup.remove(groupId);
+        Install install = remove(groupId);
         return install == null ? null : groups.remove(groupId);
     }
 
@@ -261,7 +264,7 @@ public final class SnapshotInstaller {
 
     /** Ends what is under way, because the replica is stopped. @return the replica or its caretaker, which is to be stopped as any other; null if that could not start */
     public @Nullable Replica cancel(long groupId) {
-        Install install = Objects.requireNonNull(byGroup.remove(groupId));
+        Install install = Objects.requireNonNull(remove(groupId));
         if (install.next != null) {
             return groups.remove(groupId);
         }
@@ -279,5 +282,6 @@ public final class SnapshotInstaller {
             }
         });
         byGroup.clear();
+        starting.installing.clear();
     }
 }

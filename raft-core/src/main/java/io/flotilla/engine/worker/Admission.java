@@ -3,7 +3,7 @@ package io.flotilla.engine.worker;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.replica.Replica;
-import io.flotilla.request.ForwardedProposal;
+import io.flotilla.request.PeerRequest;
 import io.flotilla.request.Request;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -63,9 +63,9 @@ public final class Admission {
         return backlog.size();
     }
 
-    /** Queues a proposal of another host. Returns false if the inbox refuses it. */
-    public boolean queue(ForwardedProposal proposal) {
-        boolean queued = inbox.offer(proposal);
+    /** Queues a request of another host. Returns false if the inbox refuses it. */
+    public boolean queue(PeerRequest request) {
+        boolean queued = inbox.offer(request);
         forwarded += queued ? 1 : 0;
         return queued;
     }
@@ -87,7 +87,7 @@ public final class Admission {
         }
         Request request = backlog.isEmpty() ? receive() : backlog.poll();
         if (request != null) {
-            forwarded -= request instanceof ForwardedProposal ? 1 : 0;
+            forwarded -= request instanceof PeerRequest ? 1 : 0;
             taken++;
         }
         return request;
@@ -105,7 +105,7 @@ public final class Admission {
     public List<Request> takeLate() {
         List<Request> late = backlog.removeLate(timers.nowNs());
         for (Request request : late) {
-            forwarded -= request instanceof ForwardedProposal ? 1 : 0;
+            forwarded -= request instanceof PeerRequest ? 1 : 0;
         }
         if (!late.isEmpty()) {
             limitInbox();
@@ -168,6 +168,6 @@ public final class Admission {
 
     /** The worker has stopped. */
     public void end(FlotillaException cause) {
-        backlog.drain(request -> request.future().completeExceptionally(cause));
+        backlog.drain(request -> request.reject(cause));
     }
 }

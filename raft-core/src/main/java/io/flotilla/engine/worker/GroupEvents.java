@@ -1,12 +1,11 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.codec.GroupCall;
 import io.flotilla.FlotillaException;
-import io.flotilla.ProposalResult;
 import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
-import io.flotilla.request.Proposal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +68,13 @@ public interface GroupEvents {
     default void onStoreAccepted() {}
 
     /** Starts a group call for the local leader. Called on the step worker; must not block. */
-    default CompletableFuture<ProposalResult> onCall(Proposal call, long timeoutNs) {
-        return CompletableFuture.failedFuture(new FlotillaException.NoLeader(call.groupId()));
+    default <R extends @Nullable Object> CompletableFuture<R> onGroupCall(
+            long groupId, GroupCall<R> call, long timeoutNs) {
+        return CompletableFuture.failedFuture(new FlotillaException.NoLeader(groupId));
+    }
+
+    /** Starts a call to a service of this host. Called on an apply thread. */
+    default CompletableFuture<byte[]> onHostCall(String service, byte[] request) {
+        return CompletableFuture.failedFuture(new FlotillaException.Unsupported("this host has no services"));
     }
 }

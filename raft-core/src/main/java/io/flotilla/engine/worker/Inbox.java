@@ -1,8 +1,8 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.request.GroupCallRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupCall;
-import io.flotilla.codec.GroupCallCodec;
 import io.flotilla.engine.runtime.AgentHandle;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.request.Proposal;
@@ -82,13 +82,10 @@ public final class Inbox {
 
     /** Administrative calls are not refused for overload: they may be what ends it. */
     private static boolean isLoad(Request request) {
-        Proposal proposal = Proposal.of(request);
-        if (proposal == null) {
-            return request instanceof ReadRequest;
-        }
-        return proposal.kind() == GroupCall.KIND
-                ? GroupCallCodec.isQuery(proposal.payload())
-                : proposal.kind() != GroupCall.HOST_KIND;
+        Request local = request.future();
+        return local instanceof Proposal
+                || local instanceof ReadRequest
+                || (local instanceof GroupCallRequest<?> call && call.call() instanceof GroupCall.Query);
     }
 
     /** Adds an order of the host, which is answered in any case. */
@@ -169,7 +166,7 @@ public final class Inbox {
             while (!requests.isEmpty()) {
                 Request request = requests.poll();
                 if (request != null) {
-                    request.future().completeExceptionally(cause);
+                    request.reject(cause);
                 }
             }
         }

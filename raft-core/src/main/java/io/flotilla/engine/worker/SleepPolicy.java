@@ -1,5 +1,6 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.request.Request;
 import io.flotilla.replica.Replica;
 
 /** Decides when the replicas of a step worker are suspended. {@link ActiveReplicas} and its parts call it. */
@@ -9,6 +10,11 @@ public interface SleepPolicy {
 
     /** A suspended replica is about to get an input. */
     default void wake(Replica replica) {}
+
+    /** A request is about to reach a replica. Returns false if it has to wait, because the election is queued. */
+    default boolean onRequest(Replica replica, Request request) {
+        return true;
+    }
 
     /** Returns whether a replica may start its election now. If not, it is parked until its turn. */
     default boolean admitElection(Replica replica) {

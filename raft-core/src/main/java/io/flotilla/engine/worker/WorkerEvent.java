@@ -1,5 +1,6 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
@@ -75,6 +76,9 @@ public sealed interface WorkerEvent {
 
     /** That host is to be told something. */
     record Tell(String hostId, HostMessage message) implements WorkerEvent {}
+
+    /** This host calls one of its own services. */
+    record OwnCall(HostRequest request, String hostId) implements WorkerEvent {}
 
     /** A request of another host has its answer. */
     record Answer(String hostId, HostResponse response) implements WorkerEvent {}

@@ -107,7 +107,7 @@ public final class HostPlacement implements Placement {
     public CompletableFuture<@Nullable PlacementConfig> read(Duration timeout) {
         long before = version();
         return Futures.map(host.calls.query(METADATA_GROUP, new byte[0], false, timeout), answer -> {
-            PlacementConfig config = ConfigCodec.decode(answer.data());
+            PlacementConfig config = ConfigCodec.decode(answer);
             if (config != null) {
                 learn(config, before);
             }

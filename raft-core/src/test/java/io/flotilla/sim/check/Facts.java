@@ -3,7 +3,6 @@ package io.flotilla.sim.check;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.GroupCall;
-import io.flotilla.codec.GroupCallCodec;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.MessageScan;
 import io.flotilla.codec.RequestCodec;
@@ -95,9 +94,16 @@ public final class Facts {
     }
 
     private void onRequest(SimHost host, HostRequest request) {
-        if (request instanceof HostRequest.Propose call && call.kind() == GroupCall.HOST_KIND) {
+        if (request instanceof HostRequest.Malformed malformed) {
+            throw world.violated(Invariant.WELL_FORMED, host + " sends a malformed call: " + malformed.problem());
+        }
+        if (request instanceof HostRequest.CallGroup call) {
+            onGroupCall(host, group(request.groupId()), call.call());
+            return;
+        }
+        if (request instanceof HostRequest.CallHost call) {
             // The only host call here is the question of addMember. Its request ends with a group id and a replica id.
-            long groupId = ByteBuffer.wrap(call.payload()).getLong(call.payload().length - 2 * Long.BYTES);
+            long groupId = ByteBuffer.wrap(call.request()).getLong(call.request().length - 2 * Long.BYTES);
             world.expect(
                     host.wasAskedToReconfigure(groupId),
                     Invariant.ISOLATION,
@@ -117,22 +123,18 @@ public final class Facts {
                 host + " forwards for " + group(request.groupId()) + " what it was not asked for: " + request);
     }
 
+    private void onGroupCall(SimHost host, GroupFacts group, GroupCall<?> call) {
+        world.expect(
+                wasAsked(host, group.id, call),
+                Invariant.ISOLATION,
+                host + " forwards a call to " + group + " that nobody made: " + call);
+        if (call instanceof GroupCall.Change) {
+            group.askedToChange.set(receiver);
+        }
+    }
+
     private void onPropose(SimHost host, GroupFacts group, byte kind, byte[] payload) {
-        if (kind == GroupCall.KIND) {
-            GroupCall call;
-            try {
-                call = GroupCallCodec.decode(payload);
-            } catch (BadFrameException e) {
-                throw world.violated(Invariant.WELL_FORMED, host + " sends a malformed group call", e);
-            }
-            world.expect(
-                    wasAsked(host, group.id, call),
-                    Invariant.ISOLATION,
-                    host + " forwards a call to " + group + " that nobody made: " + call);
-            if (call instanceof GroupCall.Change) {
-                group.askedToChange.set(receiver);
-            }
-        } else if (kind == EntryKind.SESSION) {
+        if (kind == EntryKind.SESSION) {
             SessionModel.Step step = SessionModel.Step.decode(payload, 0, payload.length);
             if (step.operation() == SessionEntry.COMMAND || !world.shape().is(Setting.SESSIONS)) {
                 world.checkers().onForward(host, group, step.command());
@@ -147,7 +149,7 @@ public final class Facts {
         return host.wasAskedToReconfigure(group) || group(group).askedToChange.get(host.index());
     }
 
-    private boolean wasAsked(SimHost host, long group, GroupCall call) {
+    private boolean wasAsked(SimHost host, long group, GroupCall<?> call) {
         if (call instanceof GroupCall.UseFeature use) {
             return (use.feature() == GroupFeatures.SESSIONS && world.shape().is(Setting.SESSIONS))
                     || (use.feature() == GroupFeatures.LEASES && world.shape().is(Setting.LEASE_MS));

@@ -1,17 +1,19 @@
 package io.flotilla.host;
 
+import io.flotilla.request.RoutedRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.ProposalResult;
-import io.flotilla.Routing;
 import io.flotilla.config.Limits;
 import io.flotilla.request.CallerFuture;
-import io.flotilla.request.Proposal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A proposal that is safe to repeat, and is repeated until its deadline. Attempts run one after another. */
-class RetriedProposal extends CallerFuture<ProposalResult> implements CallerFuture.Observer<ProposalResult> {
+/**
+ * The retry policy for a request that is safe to repeat until its deadline. It does not wait itself: each attempt, and
+ * each pause between two, is a request in the router. An attempt is a request of its own because one that has timed out may
+ * still be in the log.
+ */
+abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T> implements CallerFuture.Observer<T> {
     /** A leader that is cut off never answers, so an attempt is given up after this time. It doubles each time. */
     private static final long FIRST_ATTEMPT_NS = 2_000_000_000L;
 
@@ -26,23 +28,19 @@ class RetriedProposal extends CallerFuture<ProposalResult> implements CallerFutu
     }
 
     private final RequestAdmission requests;
-    private final long groupId;
-    private final byte kind;
-    private final byte[] payload;
+    final long groupId;
     private Effect effect;
     private long deadlineNs;
     private long attemptNs = FIRST_ATTEMPT_NS;
 
-    RetriedProposal(RequestAdmission requests, long groupId, byte kind, byte[] payload, Effect effect) {
+    RetriedRequest(RequestAdmission requests, long groupId, Effect effect) {
         this.requests = requests;
         this.groupId = groupId;
-        this.kind = kind;
-        this.payload = payload;
         this.effect = effect;
     }
 
     /** Sends the first attempt, and returns this. */
-    final CompletableFuture<ProposalResult> start(long timeoutNs) {
+    final CompletableFuture<T> start(long timeoutNs) {
         long nowNs = requests.nowNs();
         deadlineNs = nowNs + timeoutNs;
         attempt(nowNs);
@@ -52,15 +50,16 @@ class RetriedProposal extends CallerFuture<ProposalResult> implements CallerFutu
     /** Called once after the last attempt, before the caller is answered. {@code failure} is null on success. */
     void beforeAnswer(@Nullable Throwable failure) {}
 
+    abstract RoutedRequest<T> newAttempt(long timeoutNs, long nowNs);
+
     private void attempt(long nowNs) {
-        Proposal proposal =
-                new Proposal(groupId, kind, payload, Math.min(attemptNs, deadlineNs - nowNs), Routing.FORWARD, nowNs);
-        proposal.observe(this);
-        requests.offer(proposal);
+        RoutedRequest<T> attempt = newAttempt(Math.min(attemptNs, deadlineNs - nowNs), nowNs);
+        attempt.observe(this);
+        requests.offer(attempt);
     }
 
     @Override
-    public final void onDone(@Nullable ProposalResult result, @Nullable Throwable cause) {
+    public final void onDone(@Nullable T result, @Nullable Throwable cause) {
         if (cause == null) {
             beforeAnswer(null);
             complete(result);

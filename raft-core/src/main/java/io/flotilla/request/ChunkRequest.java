@@ -1,7 +1,7 @@
 package io.flotilla.request;
 
 /** One part of a snapshot that this host fetches from another. Made by the engine itself. */
-public final class PartRequest extends TimedRequest<byte[]> {
+public final class ChunkRequest extends TimedRequest<byte[]> {
     private final long source;
     private final long index;
     private final long checksum;
@@ -13,7 +13,7 @@ public final class PartRequest extends TimedRequest<byte[]> {
      * @param checksum of its file
      * @param offset of the first byte wanted
      */
-    public PartRequest(long groupId, long source, long index, long checksum, long offset, long timeoutNs) {
+    public ChunkRequest(long groupId, long source, long index, long checksum, long offset, long timeoutNs) {
         super(groupId, timeoutNs);
         this.source = source;
         this.index = index;

@@ -1,0 +1,125 @@
+package io.flotilla.engine;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.hibernation.Hibernation;
+import io.flotilla.engine.lifecycle.BootstrapConflicts;
+import io.flotilla.engine.lifecycle.Drainer;
+import io.flotilla.engine.lifecycle.InitialMemberChecks;
+import io.flotilla.engine.lifecycle.InitialMemberStarts;
+import io.flotilla.engine.lifecycle.Lifecycle;
+import io.flotilla.engine.lifecycle.RemovalProbe;
+import io.flotilla.engine.lifecycle.ReplicaDeletion;
+import io.flotilla.engine.log.Compaction;
+import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.log.ReadStall;
+import io.flotilla.engine.log.RecordWrites;
+import io.flotilla.engine.routing.PeerRequestServer;
+import io.flotilla.engine.routing.RequestRouter;
+import io.flotilla.engine.routing.RoutingContext;
+import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.engine.runtime.MemoryShares;
+import io.flotilla.engine.snapshot.SnapshotFetcher;
+import io.flotilla.engine.snapshot.SnapshotSaves;
+import io.flotilla.engine.snapshot.SnapshotSender;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Admission;
+import io.flotilla.engine.worker.Counters;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.StartingReplicas;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.engine.hibernation.LossDetector;
+
+/** Creates and connects the parts of one step worker. Each part uses only those that are created before it. */
+final class WorkerParts {
+    /** The worker's position among those of the host. */
+    final int number;
+
+    final EngineContext context;
+    final Counters counters = new Counters();
+    final PendingWrites writes = new PendingWrites();
+    final StartingReplicas starting = new StartingReplicas();
+    final Inbox inbox;
+    final Timers timers;
+    final Admission admission;
+    final ActiveReplicas groups;
+    final Outbound outbound;
+    final CallbackExecutor userCode;
+    final RequestRouter router;
+    final PeerRequestServer server;
+    final SnapshotSender snapshotSender;
+    final SnapshotSaves saves;
+    final ReplicaDeletion deletion;
+    final Drainer drainer;
+    final Lifecycle lifecycle;
+    final SnapshotFetcher snapshotFetcher;
+    final Hibernation hibernation;
+    final InitialMemberChecks memberChecks;
+    final InitialMemberStarts memberStarts;
+    final BootstrapConflicts conflicts;
+    final RemovalProbe removalProbe;
+    final RecordWrites records;
+    final Compaction compaction;
+    final ReadStall readStall;
+
+    WorkerParts(int number, EngineContext context) {
+        this.number = number;
+        this.context = context;
+        EngineConfig config = context.config();
+        inbox = new Inbox(MemoryShares.inboundFrames(config));
+        timers = new Timers(config, context.clock().nanoTime());
+        admission = new Admission(inbox, timers, context.limits().groupsInProgress());
+        groups = new ActiveReplicas(timers, admission, config, context.limits());
+        outbound = new Outbound(context.transport());
+        userCode = new CallbackExecutor(context.completions(), context.applyPool(), config.applyWithStep());
+        RoutingContext routing = context.routing();
+        router = new RequestRouter(
+                number, context.random().nextLong(), routing, groups, starting, timers, inbox, outbound, userCode);
+        server = new PeerRequestServer(routing, router, groups, timers, inbox, outbound, userCode);
+        snapshotSender = new SnapshotSender(context.transfers(), inbox, timers, groups);
+        saves = new SnapshotSaves(context.saveThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
+        deletion = new ReplicaDeletion(writes, saves, outbound, userCode, context.destroyed(), context.events());
+        drainer = new Drainer(groups, timers, outbound, context.peers(), server);
+        WorkerServices services = new WorkerServices(
+                inbox, context, timers, groups, writes, outbound, router, userCode, saves, deletion, snapshotSender);
+        Lifecycle.Host host = new Lifecycle.Host(
+                config, context.limits(), context.random(), context.pins(), context.transfers(), context.events());
+        lifecycle = new Lifecycle(host, timers, groups, starting, writes, services, saves, counters, router);
+        snapshotFetcher = new SnapshotFetcher(context.transfers(), inbox, timers, groups, router, lifecycle.installs());
+        hibernation = new Hibernation(
+                config,
+                context.limits(),
+                number,
+                context.random().nextLong(),
+                groups,
+                timers,
+                outbound,
+                context.pins(),
+                new LossDetector(groups, timers, outbound, writes));
+        groups.setPolicy(hibernation);
+        memberChecks = new InitialMemberChecks(groups, context.pins(), context.events(), outbound);
+        memberStarts =
+                new InitialMemberStarts(lifecycle, deletion, context.peers(), context.events(), timers, outbound);
+        conflicts = new BootstrapConflicts(groups, lifecycle, timers, outbound);
+        removalProbe = new RemovalProbe(context.transport(), groups, outbound);
+        records = new RecordWrites(writes, services);
+        compaction = new Compaction(groups, timers, context.pins());
+        readStall = new ReadStall(context.logReader());
+    }
+
+    /** Fails everything that waits in the parts, because the worker has stopped. */
+    void close(FlotillaException cause) {
+        userCode.end(cause); // first: once the inbox has ended, callers' threads complete futures through it
+        snapshotFetcher.end();
+        snapshotSender.end();
+        admission.end(cause);
+        inbox.end(cause);
+        groups.failPending(cause);
+        router.close(cause);
+        lifecycle.end(cause);
+        records.end(cause);
+        drainer.end();
+        deletion.fail(cause);
+    }
+}

@@ -1,0 +1,98 @@
+package io.flotilla.engine.routing;
+
+import io.flotilla.codec.Handshake;
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.GroupCallCodec;
+import io.flotilla.codec.HostCallCodec;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
+import io.flotilla.model.EntryKind;
+import io.flotilla.request.ChunkRequest;
+import io.flotilla.request.GroupCallRequest;
+import io.flotilla.request.HostCallRequest;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.Request;
+import io.flotilla.request.RoutedRequest;
+import io.flotilla.request.TransferRequest;
+import io.flotilla.spi.BadFrameException;
+import org.jspecify.annotations.Nullable;
+
+/** Converts a request to the message that forwards it, and the response to its result. */
+final class Forwarding {
+    private Forwarding() {}
+
+    /** The handshake feature bits that a host needs in order to accept the request; 0 for none. */
+    static long requiredFeatures(Request request) {
+        if (request instanceof Proposal proposal) {
+            if (proposal.kind() == EntryKind.COMMAND) {
+                return 0;
+            }
+            if (proposal.payload().length > SessionEntry.HEADER_LENGTH + Limits.MAX_PAYLOAD_BYTES) {
+                return Handshake.CALLS | Handshake.LONG_SESSION_COMMANDS;
+            }
+        }
+        return request instanceof RoutedRequest ? Handshake.CALLS : 0;
+    }
+
+    static HostRequest message(Request request, long requestId, long groupUid, long nowNs) {
+        long groupId = request.groupId();
+        int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, (request.deadlineNs() - nowNs) / 1_000_000));
+        if (request instanceof Proposal proposal) {
+            return new HostRequest.Propose(
+                    requestId, groupId, groupUid, timeoutMs, proposal.payload(), proposal.kind());
+        } else if (request instanceof GroupCallRequest<?> call) {
+            return new HostRequest.CallGroup(requestId, groupId, groupUid, timeoutMs, call.call());
+        } else if (request instanceof HostCallRequest call) {
+            // Every release refuses a call for an unused group on the step worker, without waiting for user code.
+            return call.isProbe()
+                    ? new HostRequest.CallGroup(requestId, groupId, 0, timeoutMs, new GroupCall.FindLeader())
+                    : new HostRequest.CallHost(requestId, timeoutMs, call.service(), call.payload());
+        } else if (request instanceof ChunkRequest chunk) {
+            return new HostRequest.SnapshotPart(
+                    requestId,
+                    groupId,
+                    groupUid,
+                    timeoutMs,
+                    chunk.source(),
+                    chunk.index(),
+                    chunk.checksum(),
+                    chunk.offset());
+        }
+        return new HostRequest.Transfer(requestId, groupId, groupUid, timeoutMs, ((TransferRequest) request).target());
+    }
+
+    /** Completes the request with a response that is not {@link HostResponse.Failed}. */
+    static void complete(Request request, HostResponse response) {
+        if (response instanceof HostResponse.ProposeOk ok && request instanceof Proposal proposal) {
+            proposal.answer(new ProposalResult(ok.index(), ok.term(), ok.value(), ok.data()));
+        } else if (response instanceof HostResponse.ProposeOk ok && request instanceof GroupCallRequest<?> call) {
+            complete(call, ok);
+        } else if (response instanceof HostResponse.ProposeOk ok && request instanceof HostCallRequest call) {
+            call.answer(HostCallCodec.decodeResult(ok));
+        } else if (response instanceof HostResponse.TransferOk && request instanceof TransferRequest transfer) {
+            transfer.answer(null);
+        } else if (response instanceof HostResponse.SnapshotPartOk ok && request instanceof ChunkRequest chunk) {
+            chunk.answer(ok.bytes());
+        } else {
+            request.reject(malformed("unexpected " + response.getClass().getSimpleName()));
+        }
+    }
+
+    private static <R extends @Nullable Object> void complete(GroupCallRequest<R> call, HostResponse.ProposeOk ok) {
+        try {
+            call.answer(GroupCallCodec.decodeResult(call.groupId(), call.call(), ok));
+        } catch (BadFrameException e) {
+            call.reject(malformed(String.valueOf(e.getMessage())));
+        }
+    }
+
+    private static FlotillaException malformed(String problem) {
+        return new FlotillaException.Unavailable(
+                Outcome.UNKNOWN, "the other host sent a malformed response: " + problem, null);
+    }
+}

@@ -1,0 +1,191 @@
+package io.flotilla.engine.routing;
+
+import io.flotilla.codec.HostMessage;
+import io.flotilla.engine.identity.Peers;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.spi.Transport;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds and caches the leaders of groups that have no local replica, by asking all connected peers in parallel. The
+ * requests that wait for a lookup are in the {@link RequestRouter}. Owned by the step worker.
+ */
+final class LeaderLookup {
+    /** The interval at which a lookup is repeated, if the group has no leader or a peer does not answer. */
+    private static final long REPEAT_NS = 100_000_000;
+    /** A group that no peer has reported within this time counts as unknown. */
+    private static final long UNKNOWN_AFTER_NS = 1_000_000_000;
+    /** The cache is cleared when it reaches this size. */
+    private static final int MAX_CACHED = 65_536;
+
+    record Leader(String hostId, long groupUid) {}
+
+    enum Result {
+        /** Responses are outstanding. */
+        PENDING,
+        /** The leader is in the cache. */
+        FOUND,
+        /** The group exists, but no peer knows a leader. The lookup is repeated. */
+        NO_LEADER,
+        UNKNOWN_GROUP
+    }
+
+    private static final class Lookup {
+        /** The peers that were asked and have not answered. */
+        final TreeSet<String> unanswered = new TreeSet<>();
+
+        final long startedNs;
+        long sentNs;
+        /** Some peer has a replica of the group. */
+        boolean groupExists;
+        /** Some peer was not connected, for example because this host has just started. */
+        boolean incomplete;
+
+        Lookup(long nowNs) {
+            startedNs = nowNs;
+            sentNs = nowNs;
+        }
+    }
+
+    private final Peers peers;
+    private final Timers timers;
+    private final Outbound outbound;
+    private final TreeMap<Long, Leader> cache = new TreeMap<>();
+    private final TreeMap<Long, Lookup> lookups = new TreeMap<>();
+
+    LeaderLookup(Peers peers, Timers timers, Outbound outbound) {
+        this.peers = peers;
+        this.timers = timers;
+        this.outbound = outbound;
+    }
+
+    /** The cached leader; null if there is none. */
+    @Nullable
+    Leader leader(long groupId) {
+        return cache.get(groupId);
+    }
+
+    void evict(long groupId) {
+        cache.remove(groupId);
+    }
+
+    /** A copy of the groups whose lookup is running. */
+    List<Long> running() {
+        return List.copyOf(lookups.keySet());
+    }
+
+    /** Whether a peer has reported the group to its running lookup. */
+    boolean groupExists(long groupId) {
+        Lookup lookup = lookups.get(groupId);
+        return lookup != null && lookup.groupExists;
+    }
+
+    /** Starts a lookup, unless one is running or the cached leader is usable. */
+    Result find(long groupId) {
+        if (lookups.containsKey(groupId)) {
+            return Result.PENDING;
+        }
+        Leader cached = cache.get(groupId);
+        if (cached != null && !peers.pins().loads().isDraining(cached.hostId, timers.nowNs())) {
+            return Result.FOUND;
+        }
+        Lookup lookup = new Lookup(timers.nowNs());
+        lookups.put(groupId, lookup);
+        return send(groupId, lookup);
+    }
+
+    /** Schedules a lookup after a host has refused a request. Asking at once would get the same answers. */
+    void findLater(long groupId) {
+        lookups.computeIfAbsent(groupId, unused -> new Lookup(timers.nowNs())).groupExists = true;
+    }
+
+    void end(long groupId) {
+        lookups.remove(groupId);
+    }
+
+    /** Repeats a lookup if that is due. */
+    Result poll(long groupId) {
+        Lookup lookup = lookups.get(groupId);
+        if (lookup == null) {
+            return Result.PENDING;
+        }
+        if (!lookup.groupExists && timers.nowNs() - lookup.startedNs >= UNKNOWN_AFTER_NS) {
+            return Result.UNKNOWN_GROUP;
+        }
+        return timers.nowNs() - lookup.sentNs >= REPEAT_NS ? send(groupId, lookup) : Result.PENDING;
+    }
+
+    private Result send(long groupId, Lookup lookup) {
+        lookup.sentNs = timers.nowNs();
+        if (lookup.groupExists || lookup.unanswered.isEmpty()) {
+            lookup.unanswered.clear();
+            Map<String, Transport.ConnectionInfo> connections =
+                    peers.transport().connections();
+            lookup.incomplete = !connections.values().stream().allMatch(LeaderLookup::isConnected);
+            for (String host : peers.pins().guides()) {
+                if (isConnected(connections.get(host))) {
+                    lookup.unanswered.add(host);
+                }
+            }
+        }
+        lookup.unanswered.forEach(host -> outbound.send(host, new HostMessage.GroupWanted(groupId)));
+        return resultOf(lookup);
+    }
+
+    Result onResponse(HostMessage.GroupAt response, String fromHost) {
+        Lookup lookup = lookups.get(response.groupId());
+        if (lookup == null || !lookup.unanswered.remove(fromHost)) {
+            return Result.PENDING;
+        }
+        lookup.groupExists |= response.groupUid() != 0;
+        if (response.groupUid() == 0 || !acceptsRequests(response.leaderHost())) {
+            return resultOf(lookup);
+        }
+        if (cache.size() >= MAX_CACHED) {
+            cache.clear();
+        }
+        cache.put(response.groupId(), new Leader(response.leaderHost(), response.groupUid()));
+        return Result.FOUND;
+    }
+
+    /** Evicts the leaders on a host that has become unreachable. */
+    void evictHost(String hostId) {
+        cache.values().removeIf(leader -> leader.hostId.equals(hostId));
+    }
+
+    /** Stops waiting for the response of an unreachable host. */
+    Result onUnreachable(long groupId, String hostId) {
+        Lookup lookup = lookups.get(groupId);
+        return lookup != null && lookup.unanswered.remove(hostId) ? resultOf(lookup) : Result.PENDING;
+    }
+
+    private static Result resultOf(Lookup lookup) {
+        if (!lookup.unanswered.isEmpty()) {
+            return Result.PENDING;
+        }
+        if (lookup.groupExists) {
+            return Result.NO_LEADER;
+        }
+        return lookup.incomplete ? Result.PENDING : Result.UNKNOWN_GROUP;
+    }
+
+    /**
+     * A connected host drops requests until it has persisted this host's store incarnation. A host that is not connected
+     * counts as accepting, because sending to it fails at once.
+     */
+    private boolean acceptsRequests(String leaderHost) {
+        return !leaderHost.isEmpty()
+                && !peers.pins().isOwn(leaderHost)
+                && (peers.pins().acceptsRequests(leaderHost)
+                        || !isConnected(peers.transport().connections().get(leaderHost)));
+    }
+
+    private static boolean isConnected(Transport.@Nullable ConnectionInfo connection) {
+        return connection != null && connection.connected();
+    }
+}

@@ -1,0 +1,255 @@
+package io.flotilla.engine.routing;
+
+import io.flotilla.Routing;
+import io.flotilla.request.GroupCallRequest;
+import io.flotilla.request.HostCallRequest;
+import io.flotilla.request.PeerRequest;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.RoutedRequest;
+import io.flotilla.request.TimedRequest;
+import io.flotilla.request.TransferRequest;
+import io.flotilla.FlotillaException;
+import io.flotilla.ProposalResult;
+import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.GroupCallCodec;
+import io.flotilla.codec.HostCallCodec;
+import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.RequestCodec;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
+import io.flotilla.engine.identity.Peers;
+import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.KnownStores;
+import io.flotilla.model.LocalInput;
+import io.flotilla.model.Membership;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.replica.MembershipTargets;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.ReplicaHandle;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the requests that other hosts forward to this one. Each becomes a local request that is not forwarded again, and
+ * its result is sent back. Owned by the step worker.
+ */
+public final class PeerRequestServer {
+    private final RoutingContext host;
+    private final RequestRouter router;
+    private final ActiveReplicas groups;
+    private final Timers timers;
+    private final Inbox inbox;
+    private final Outbound outbound;
+    private final CallbackExecutor userCode;
+    /** The proposals and group calls that have no response yet. */
+    private final AtomicInteger serving = new AtomicInteger();
+
+    private long received;
+
+    public PeerRequestServer(
+            RoutingContext host,
+            RequestRouter router,
+            ActiveReplicas groups,
+            Timers timers,
+            Inbox inbox,
+            Outbound outbound,
+            CallbackExecutor userCode) {
+        this.host = host;
+        this.router = router;
+        this.groups = groups;
+        this.timers = timers;
+        this.inbox = inbox;
+        this.outbound = outbound;
+        this.userCode = userCode;
+    }
+
+    /** Whether a proposal or group call of another host is waiting for its response. */
+    public boolean isServing() {
+        return serving.get() > 0;
+    }
+
+    /** The number of proposals and group calls received from other hosts so far. */
+    public long received() {
+        return received;
+    }
+
+    /** Serves any request that concerns neither snapshots nor hibernation. */
+    public void serve(HostRequest request, String fromHost) {
+        if (request instanceof HostRequest.CallHost call) {
+            serveHostCall(call, fromHost);
+            return;
+        }
+        Replica replica = groups.find(request.groupId(), request.groupUid());
+        if (request instanceof HostRequest.Malformed malformed) {
+            refuse(request, fromHost, new FlotillaException.InvalidRequest("malformed call: " + malformed.problem()));
+        } else if (replica == null || replica.failure() != null) {
+            refuse(request, fromHost, new FlotillaException.NoLeader(request.groupId()));
+        } else if (request instanceof HostRequest.Propose propose) {
+            servePropose(propose, fromHost, replica.handle());
+        } else if (request instanceof HostRequest.CallGroup call) {
+            serveGroupCall(call, call.call(), fromHost, replica.handle());
+        } else if (request instanceof HostRequest.Transfer transfer) {
+            TransferRequest local = new TransferRequest(request.groupId(), transfer.target(), timeoutNs(request), true);
+            respondWhenDone(local, request, fromHost, unused -> new HostResponse.TransferOk(request.requestId()));
+            local.start(timers.nowNs());
+            router.dispatch(local);
+        } else if (request instanceof HostRequest.Reconfigure change) {
+            reconfigure(change, replica);
+        }
+    }
+
+    private void servePropose(HostRequest.Propose propose, String fromHost, ReplicaHandle handle) {
+        boolean inSession = propose.kind() == EntryKind.SESSION;
+        int maxBytes = inSession ? Limits.MAX_SESSION_PAYLOAD_BYTES : Limits.MAX_PAYLOAD_BYTES;
+        if (propose.payload().length > maxBytes + (inSession ? SessionEntry.HEADER_LENGTH : 0)) {
+            refuse(propose, fromHost, new FlotillaException.PayloadTooBig(propose.payload().length, maxBytes));
+            return;
+        }
+        Proposal proposal = new Proposal(
+                propose.groupId(),
+                propose.kind(),
+                propose.payload(),
+                timeoutNs(propose),
+                Routing.LOCAL_ONLY,
+                host.metrics().now());
+        respondWhenDone(proposal, propose, fromHost, result -> responseTo(propose, result));
+        admit(proposal, handle);
+    }
+
+    private static HostResponse responseTo(HostRequest.Propose propose, ProposalResult result) {
+        if (result.data() != null && result.data().length > RequestCodec.MAX_RESULT_BYTES) {
+            return ForwardedFailure.toResponse(
+                    propose.requestId(),
+                    new FlotillaException.ResultUnavailable("the command was applied at index " + result.index()
+                            + ", but its result of " + result.data().length + " bytes exceeds the limit of "
+                            + RequestCodec.MAX_RESULT_BYTES
+                            + " for forwarded proposals; fetch large values with a read"));
+        }
+        return new HostResponse.ProposeOk(
+                propose.requestId(), result.index(), result.term(), result.value(), result.data());
+    }
+
+    private <R extends @Nullable Object> void serveGroupCall(
+            HostRequest request, GroupCall<R> call, String fromHost, ReplicaHandle handle) {
+        if (call instanceof GroupCall.Query query && query.query().length > Limits.MAX_PAYLOAD_BYTES) {
+            refuse(
+                    request,
+                    fromHost,
+                    new FlotillaException.PayloadTooBig(query.query().length, Limits.MAX_PAYLOAD_BYTES));
+            return;
+        }
+        GroupCallRequest<R> local =
+                new GroupCallRequest<>(request.groupId(), call, timeoutNs(request), Routing.LOCAL_ONLY);
+        respondWhenDone(
+                local, request, fromHost, result -> GroupCallCodec.encodeResult(request.requestId(), result));
+        admit(local, handle);
+    }
+
+    private void admit(RoutedRequest<?> request, ReplicaHandle handle) {
+        if (!request.acquirePermit(handle.limit())) {
+            request.reject(handle.busy());
+        } else if (groups.admission().isOpen()) {
+            request.start(timers.nowNs());
+            router.dispatch(request);
+        } else if (!groups.admission().queue(new PeerRequest(request, handle.groupUid()))) {
+            request.reject(Inbox.full());
+        }
+    }
+
+    /** A host call holds a permit while it waits for an apply thread. */
+    private void serveHostCall(HostRequest.CallHost call, String fromHost) {
+        HostCallRequest local = new HostCallRequest(fromHost, call.service(), call.request(), timeoutNs(call));
+        respondWhenDone(local, call, fromHost, result -> HostCallCodec.encodeResult(call.requestId(), result));
+        if (!local.acquirePermit(host.remoteLimit())) {
+            local.reject(new FlotillaException.Busy("too many host calls are queued; back off"));
+            return;
+        }
+        userCode.runOnPool(() -> {
+            local.releasePermit();
+            local.follow(host.events().onHostCall(call.service(), call.request()));
+        });
+    }
+
+    private void reconfigure(HostRequest.Reconfigure change, Replica replica) {
+        Peers peers = host.peers();
+        Membership current = replica.raft().membership();
+        KnownStores stores = peers.stores(replica.raft(), current);
+        if (change.isConditional() && RaftNode.leadsTo(current, change.target(), stores)) {
+            // The sender asks for the same hosts, so it knows another store for one of them and will never accept this one.
+            stores = peers.pins()
+                    .storesWithoutUnconfirmedBindings(replica.raft(), current)
+                    .at(stores.addresses());
+        }
+        if ((!change.isConditional() || change.expectedIndex() == replica.raft().membershipIndex())
+                && peers.olderHost(change.target().keySet()) == null
+                && MembershipTargets.problem(current, change.target(), stores) == null) {
+            groups.input(replica, new LocalInput.Reconfigure(change.target(), stores));
+        }
+    }
+
+    /** Answers the leader lookup of a host that has no replica of the group. */
+    public void serveLookup(long groupId, String fromHost) {
+        Replica replica = groups.find(groupId);
+        HostMessage.GroupAt response = new HostMessage.GroupAt(groupId, 0, "");
+        if (replica != null && replica.failure() == null && !replica.handle().isRemoved()) {
+            // An unknown leader has an empty host.
+            response = new HostMessage.GroupAt(
+                    groupId, replica.groupUid(), replica.handle().leader().hostId());
+        }
+        outbound.send(fromHost, response);
+    }
+
+    // ---- responses --------------------------------------------------------------------------------------------------
+
+    private <T extends @Nullable Object> void respondWhenDone(
+            TimedRequest<T> local, HostRequest request, String fromHost, Function<T, HostResponse> toResponse) {
+        // A drain waits for these two kinds.
+        int counted = local instanceof Proposal || local instanceof GroupCallRequest ? 1 : 0;
+        received += counted;
+        serving.addAndGet(counted);
+        var unused = local.whenComplete((result, cause) -> {
+            serving.addAndGet(-counted);
+            if (cause == null) {
+                respond(fromHost, toResponse.apply(result));
+            } else {
+                refuse(request, fromHost, cause);
+            }
+        });
+    }
+
+    public void refuse(HostRequest request, String fromHost, Throwable cause) {
+        respond(fromHost, ForwardedFailure.toResponse(request.requestId(), cause));
+    }
+
+    /** Any thread. The response leaves in the worker's current iteration, or else in the next. */
+    private void respond(String toHost, HostResponse response) {
+        if (outbound.isInTurn() && !host.peers().pins().isOwn(toHost)) {
+            outbound.send(toHost, response);
+        } else {
+            inbox.report(new WorkerEvent.Answer(toHost, response));
+        }
+    }
+
+    /** Delivers a response that was produced on another thread, or for a call of this host to itself. */
+    public void deliver(WorkerEvent.Answer answer) {
+        if (host.peers().pins().isOwn(answer.hostId())) {
+            router.onResponse(answer.response(), answer.hostId());
+        } else {
+            outbound.send(answer.hostId(), answer.response());
+        }
+    }
+
+    private static long timeoutNs(HostRequest request) {
+        return TimeUnit.MILLISECONDS.toNanos(request.timeoutMs());
+    }
+}

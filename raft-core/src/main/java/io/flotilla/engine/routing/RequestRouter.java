@@ -1,0 +1,553 @@
+package io.flotilla.engine.routing;
+
+import io.flotilla.Routing;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.request.ChunkRequest;
+import io.flotilla.request.DelayRequest;
+import io.flotilla.request.GroupCallRequest;
+import io.flotilla.request.HostCallRequest;
+import io.flotilla.request.MembershipRequest;
+import io.flotilla.request.PeerRequest;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.ReadRequest;
+import io.flotilla.request.ReadyRequest;
+import io.flotilla.request.ReconfigureRequest;
+import io.flotilla.request.Request;
+import io.flotilla.request.RoutedRequest;
+import io.flotilla.request.SnapshotRequest;
+import io.flotilla.request.TransferRequest;
+import static io.flotilla.engine.routing.RequestTable.State.FORWARDED;
+import static io.flotilla.engine.routing.RequestTable.State.LOOKING_UP_LEADER;
+import static io.flotilla.engine.routing.RequestTable.State.PAUSED;
+import static io.flotilla.engine.routing.RequestTable.State.TRANSFER_QUEUED;
+import static io.flotilla.engine.routing.RequestTable.State.WAITING_FOR_LEADER;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.engine.routing.RequestTable.Entry;
+import io.flotilla.engine.routing.RequestTable.State;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Admission;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.Gauges;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.StartingReplicas;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.SleepState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.agrona.collections.LongArrayList;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes each request of a step worker to the place that serves it, and holds it whenever it has to wait on the way. Owned
+ * by the step worker.
+ *
+ * <pre>
+ *   dispatch ─┬─ the local replica is active ─────▶ replica ── it follows ──▶ FORWARDED
+ *             ├─ the local replica is starting ───▶ WAITING_FOR_LEADER ── poll ──▶ dispatch
+ *             └─ there is no local replica ───────▶ LOOKING_UP_LEADER ── found ──▶ FORWARDED
+ *
+ *   fail ─────┬─ no effect, for lack of a leader ─▶ WAITING_FOR_LEADER or LOOKING_UP_LEADER
+ *             └─ any other failure ───────────────▶ the caller
+ * </pre>
+ *
+ * <p>A waiting request is in one state of the {@link RequestTable}, and keeps its deadline and its memory permit. A
+ * request that reaches the leader at once never enters the table, and neither does a proposal that waits for its commit.
+ *
+ * <p>A forwarded request is sent again only if the other host reports that it had no effect. A broken connection leaves
+ * its outcome unknown.
+ */
+public final class RequestRouter {
+    /** The most requests in each of the states that no memory permit bounds. */
+    private static final int MAX_WAITING = 65_536;
+    /** With more waiting groups than this, each poll retries the next ones in turn. */
+    private static final int GROUPS_PER_POLL = 256;
+    /** For each state. Failing all requests at once would delay the worker's pulses. */
+    private static final int TIMEOUTS_PER_POLL = 2048;
+    /** The low bits of a request id name the step worker that awaits the response. */
+    private static final int WORKER_BITS = 8;
+
+    private static final List<State> STATES = List.of(State.values());
+
+    private final RoutingContext host;
+    private final ActiveReplicas groups;
+    private final StartingReplicas starting;
+    private final Timers timers;
+    private final Inbox inbox;
+    private final Outbound outbound;
+    private final CallbackExecutor userCode;
+    private final RequestTable table = new RequestTable();
+    private final LeaderLookup lookup;
+    private final TransferPacer transfers;
+
+    private long nextRequestId;
+    private long nextTransferPosition;
+    private long lastRetriedGroup = Long.MIN_VALUE;
+
+    /** @param random the start of the request ids, so that a response to an earlier process matches no request */
+    public RequestRouter(
+            int worker,
+            long random,
+            RoutingContext host,
+            ActiveReplicas groups,
+            StartingReplicas starting,
+            Timers timers,
+            Inbox inbox,
+            Outbound outbound,
+            CallbackExecutor userCode) {
+        this.host = host;
+        this.groups = groups;
+        this.starting = starting;
+        this.timers = timers;
+        this.inbox = inbox;
+        this.outbound = outbound;
+        this.userCode = userCode;
+        this.lookup = new LeaderLookup(host.peers(), timers, outbound);
+        this.transfers = new TransferPacer(host.maxTransfers());
+        this.nextRequestId = (random >>> (2 * WORKER_BITS) << WORKER_BITS) | worker;
+    }
+
+    /** The number of the step worker that awaits a response. */
+    public static int workerOf(long requestId) {
+        return (int) (requestId & ((1 << WORKER_BITS) - 1));
+    }
+
+    /** Whether no request waits, so that {@link #poll} has nothing to do. */
+    public boolean isEmpty() {
+        return table.isEmpty();
+    }
+
+    public void reportGauges(Gauges gauges) {
+        gauges.add("forwarded_requests", table.count(FORWARDED));
+        gauges.add(
+                "early_requests",
+                table.count(WAITING_FOR_LEADER) + table.count(LOOKING_UP_LEADER) + table.count(TRANSFER_QUEUED));
+    }
+
+    // ---- dispatch ---------------------------------------------------------------------------------------------------
+
+    /** Takes a request that {@link Admission} has let in. */
+    public void submit(Request request) {
+        if (request instanceof DelayRequest) {
+            enqueue(PAUSED, 0, new Entry(request));
+        } else if (isExpired(request)) {
+            userCode.fail(request, Admission.timedOut(request));
+        } else if (request instanceof PeerRequest forwarded) {
+            Replica leader = groups.find(request.groupId(), forwarded.groupUid());
+            if (leader != null && leader.failure() == null) {
+                dispatch(forwarded.future());
+            } else {
+                userCode.fail(request, new FlotillaException.NoLeader(request.groupId()));
+            }
+        } else if (request instanceof HostCallRequest call) {
+            forward(call, call.hostId(), 0);
+        } else if (wouldOvertake(request)) {
+            waitForLeader(request);
+        } else {
+            dispatch(request);
+        }
+    }
+
+    /** Whether earlier requests wait for the same replica and leader as this one. */
+    private boolean wouldOvertake(Request request) {
+        return table.count(WAITING_FOR_LEADER) > 0
+                && table.first(WAITING_FOR_LEADER, request.groupId()) != null
+                && mayWaitForLeader(request)
+                && !(request instanceof ReadRequest read && read.index() >= 0)
+                && !needsLookup(request);
+    }
+
+    /** Passes a request for a group to its local replica, to a queue, or to the leader's host. */
+    public void dispatch(Request request) {
+        Replica replica = groups.find(request.groupId());
+        if (replica == null || replica.failure() != null) {
+            dispatchWithoutReplica(request, replica);
+        } else if (replica.isRecovering()) {
+            dispatchDuringInstall(request, replica);
+        } else if (request instanceof ReadyRequest ready) {
+            awaitReady(replica, ready);
+        } else if (request instanceof TransferRequest transfer
+                && !transfers.tryStart(replica, transfer, table.count(TRANSFER_QUEUED) > 0)) {
+            enqueue(TRANSFER_QUEUED, nextTransferPosition++, new Entry(transfer)); // the leader may sleep until then
+        } else if (groups.policy().onRequest(replica, request)) {
+            deliver(request, replica);
+            groups.admission().onRequest(replica);
+            groups.onPending(replica, request.deadlineNs());
+            groups.touch(replica);
+        } else {
+            waitForLeader(request); // the group's election is queued
+        }
+    }
+
+    private void deliver(Request request, Replica replica) {
+        if (request instanceof Proposal proposal) {
+            replica.propose(proposal);
+        } else if (request instanceof ReadRequest read) {
+            replica.read(read);
+        } else if (request instanceof GroupCallRequest<?> call) {
+            deliverCall(call, replica);
+        } else if (request instanceof TransferRequest transfer) {
+            groups.guarded(replica, transfer, Replica::transfer);
+        } else if (request instanceof SnapshotRequest snapshot) {
+            replica.snapshot(snapshot);
+        } else {
+            replica.membershipCall(request);
+        }
+    }
+
+    private <R extends @Nullable Object> void deliverCall(GroupCallRequest<R> call, Replica replica) {
+        if (replica.raft().role() != RoleKind.LEADER) {
+            forwardToLeader(call, replica);
+            return;
+        }
+        CompletableFuture<R> result =
+                host.events().onGroupCall(call.groupId(), call.call(), call.deadlineNs() - timers.nowNs());
+        // The call may have failed already, and the caller's code must not run on this thread.
+        userCode.run(() -> call.follow(result));
+    }
+
+    /** Wakes no replica, so that waiting for all groups after a start does not defeat the pacing of their elections. */
+    private void awaitReady(Replica replica, ReadyRequest ready) {
+        if (replica.sleep().phase == SleepState.Phase.ASLEEP) {
+            userCode.run(() -> ready.answer(null));
+            return;
+        }
+        replica.awaitReady(ready);
+        groups.onPending(replica, ready.deadlineNs());
+        if (replica.sleep().isAwake()) {
+            groups.touch(replica);
+        }
+    }
+
+    /** A replica that restores a snapshot serves nothing, but its leader can take routed requests. */
+    private void dispatchDuringInstall(Request request, Replica replica) {
+        if (request instanceof RoutedRequest<?> routed
+                && routed.routing() != Routing.LOCAL_ONLY
+                && !replica.leaderHost().isEmpty()
+                && !host.peers().pins().isOwn(replica.leaderHost())) {
+            forward(routed, replica.leaderHost(), replica.groupUid());
+        } else {
+            waitForLeader(request);
+        }
+    }
+
+    /** @param disabled the local replica if it has failed or was removed; null if there is none */
+    private void dispatchWithoutReplica(Request request, @Nullable Replica disabled) {
+        long groupId = request.groupId();
+        Control.Start start = starting.find(groupId);
+        String failure = disabled != null ? disabled.failure() : start == null ? null : start.quarantine();
+        if (needsLookup(request)) {
+            lookUpLeader((RoutedRequest<?>) request);
+        } else if (disabled != null && disabled.handle().isDestroyed()) {
+            userCode.fail(request, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
+        } else if (failure != null) {
+            userCode.fail(
+                    request,
+                    new FlotillaException.Unavailable(
+                            Outcome.NOT_APPLIED, "the replica of group " + groupId + " is disabled: " + failure, null));
+        } else if (start == null && !starting.isExpected(groupId)) {
+            userCode.fail(request, new FlotillaException.UnknownGroup(groupId));
+        } else {
+            waitForLeader(request);
+        }
+    }
+
+    /** Whether this is a routed request for a group that has no member on this host. */
+    private boolean needsLookup(Request request) {
+        if (!(request instanceof RoutedRequest) || starting.isInstalling(request.groupId())) {
+            return false;
+        }
+        ReplicaHandle handle = localHandle(request.groupId());
+        return handle == null || handle.isRemoved();
+    }
+
+    private @Nullable ReplicaHandle localHandle(long groupId) {
+        Replica replica = groups.find(groupId);
+        if (replica != null) {
+            return replica.handle();
+        }
+        Control.Start start = starting.find(groupId);
+        return start == null ? null : start.handle();
+    }
+
+    // ---- waiting for a leader ---------------------------------------------------------------------------------------
+
+    private static boolean mayWaitForLeader(Request request) {
+        return request instanceof ReadRequest
+                || request instanceof ReadyRequest
+                || request instanceof MembershipRequest
+                || request instanceof ReconfigureRequest
+                || (request instanceof RoutedRequest<?> routed && routed.routing() == Routing.FORWARD)
+                || (request instanceof TransferRequest transfer && !transfer.isForwarded());
+    }
+
+    private void waitForLeader(Request request) {
+        ReplicaHandle handle = request instanceof RoutedRequest ? localHandle(request.groupId()) : null;
+        if (!mayWaitForLeader(request)) {
+            userCode.fail(request, new FlotillaException.NoLeader(request.groupId()));
+        } else if (handle != null && !((RoutedRequest<?>) request).acquirePermit(handle.limit())) {
+            userCode.fail(request, handle.busy());
+        } else {
+            enqueue(WAITING_FOR_LEADER, request.groupId(), new Entry(request, "", handle));
+        }
+    }
+
+    private void enqueue(State state, long key, Entry entry) {
+        if (table.count(state) < MAX_WAITING) {
+            table.add(state, key, entry);
+        } else {
+            userCode.fail(entry.request(), RoutingErrors.tooMany(state, MAX_WAITING));
+        }
+    }
+
+    /** Dispatches the requests of the next groups again. Those that still find no leader return to their queue. */
+    private void retryWaiting() {
+        List<Entry> due = new ArrayList<>(0);
+        for (int i = Math.min(GROUPS_PER_POLL, table.keyCount(WAITING_FOR_LEADER)); i > 0; i--) {
+            lastRetriedGroup = table.keyAfter(WAITING_FOR_LEADER, lastRetriedGroup);
+            due.addAll(table.take(WAITING_FOR_LEADER, lastRetriedGroup));
+        }
+        for (Entry entry : due) {
+            if (isExpired(entry.request()) || wasStopped(entry)) {
+                expire(WAITING_FOR_LEADER, entry.request());
+            } else {
+                dispatch(entry.request());
+            }
+        }
+    }
+
+    /** Whether the application has stopped the replica for which a routed request waits. */
+    private boolean wasStopped(Entry entry) {
+        long groupId = entry.request().groupId();
+        return entry.replica() != null
+                && !entry.replica().isRemoved()
+                && localHandle(groupId) == null
+                && !starting.isExpected(groupId);
+    }
+
+    // ---- looking up the leader --------------------------------------------------------------------------------------
+
+    private void lookUpLeader(RoutedRequest<?> request) {
+        if (joinLookup(request)) {
+            onLookup(request.groupId(), lookup.find(request.groupId()));
+        }
+    }
+
+    /** Adds the request to those that wait for the lookup of their group. Returns false if it has failed instead. */
+    private boolean joinLookup(RoutedRequest<?> request) {
+        long groupId = request.groupId();
+        if (request.routing() == Routing.LOCAL_ONLY) {
+            userCode.fail(request, new FlotillaException.NoLeader(groupId));
+        } else if (host.destroyed().contains(groupId)) {
+            userCode.fail(request, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
+        } else if (!request.acquirePermit(host.remoteLimit())) {
+            userCode.fail(request, RoutingErrors.remoteLimitReached());
+        } else {
+            table.add(LOOKING_UP_LEADER, groupId, new Entry(request));
+            return true;
+        }
+        return false;
+    }
+
+    private void onLookup(long groupId, LeaderLookup.Result result) {
+        switch (result) {
+            case PENDING -> {}
+            case FOUND -> {
+                LeaderLookup.Leader leader = Objects.requireNonNull(lookup.leader(groupId));
+                endLookup(groupId).forEach(entry -> forward(entry.request(), leader.hostId(), leader.groupUid()));
+            }
+            case NO_LEADER -> {
+                for (Entry entry : table.take(LOOKING_UP_LEADER, groupId)) {
+                    if (mayWaitForLeader(entry.request())) {
+                        table.add(LOOKING_UP_LEADER, groupId, entry);
+                    } else {
+                        userCode.fail(entry.request(), new FlotillaException.NoLeader(groupId));
+                    }
+                }
+                endLookupIfUnused(groupId);
+            }
+            case UNKNOWN_GROUP -> failLookup(groupId, new FlotillaException.UnknownGroup(groupId));
+        }
+    }
+
+    private List<Entry> endLookup(long groupId) {
+        lookup.end(groupId);
+        return table.take(LOOKING_UP_LEADER, groupId);
+    }
+
+    private void endLookupIfUnused(long groupId) {
+        if (table.first(LOOKING_UP_LEADER, groupId) == null) {
+            lookup.end(groupId);
+        }
+    }
+
+    private void failLookup(long groupId, FlotillaException cause) {
+        endLookup(groupId).forEach(entry -> userCode.fail(entry.request(), cause));
+    }
+
+    private void pollLookups() {
+        for (long groupId : lookup.running()) {
+            endLookupIfUnused(groupId);
+            Replica replica = groups.find(groupId);
+            if (replica != null && !replica.handle().isRemoved()) {
+                endLookup(groupId).forEach(entry -> dispatch(entry.request()));
+            } else {
+                onLookup(groupId, lookup.poll(groupId));
+            }
+        }
+    }
+
+    public void onLookupResponse(HostMessage.GroupAt response, String fromHost) {
+        onLookup(response.groupId(), lookup.onResponse(response, fromHost));
+    }
+
+    /** A peer reports that the group was destroyed. */
+    public void onDestroyed(long groupId) {
+        lookup.evict(groupId);
+        failLookup(groupId, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
+    }
+
+    // ---- forwarding -------------------------------------------------------------------------------------------------
+
+    /** Forwards a request that has reached a follower, if its routing allows that and the leader is known. */
+    public void forwardToLeader(RoutedRequest<?> request, Replica follower) {
+        if (follower.leaderHost().isEmpty()) {
+            fail(request, new FlotillaException.NoLeader(request.groupId()));
+        } else if (request.routing() == Routing.LOCAL_ONLY) {
+            fail(request, new FlotillaException.NotLeader(follower.handle().leader()));
+        } else {
+            forward(request, follower.leaderHost(), follower.groupUid());
+        }
+    }
+
+    /** Sends a routed request, a transfer or a chunk request to a host, once. */
+    public void forward(Request request, String toHost, long groupUid) {
+        long features = Forwarding.requiredFeatures(request);
+        if (features != 0 && host.peers().pins().lacksFeature(toHost, features)) {
+            fail(request, RoutingErrors.olderRelease(toHost, request.groupId()));
+            return;
+        }
+        long requestId = nextRequestId;
+        nextRequestId += 1 << WORKER_BITS;
+        table.add(FORWARDED, requestId, new Entry(request, toHost, null));
+        HostRequest message = Forwarding.message(request, requestId, groupUid, timers.nowNs());
+        if (message instanceof HostRequest.CallHost && host.peers().pins().isOwn(toHost)) {
+            inbox.report(new WorkerEvent.OwnCall(message, toHost));
+        } else {
+            outbound.send(toHost, message);
+        }
+    }
+
+    public void onResponse(HostResponse response, String fromHost) {
+        Entry entry = table.first(FORWARDED, response.requestId());
+        if (entry == null || !entry.host().equals(fromHost)) {
+            return;
+        }
+        table.take(FORWARDED, response.requestId());
+        Request request = entry.request();
+        if (response instanceof HostResponse.Failed failed) {
+            fail(request, ForwardedFailure.toException(failed, request.groupId()));
+        } else if (request instanceof ChunkRequest) {
+            Forwarding.complete(request, response); // its callback belongs to this worker
+        } else {
+            request.future().releasePermit();
+            userCode.run(() -> Forwarding.complete(request, response));
+        }
+    }
+
+    /** The responses of that host will not arrive, because its connection broke. */
+    public void onResponsesLost(String hostId) {
+        for (Entry entry : table.takeIf(FORWARDED, each -> each.host().equals(hostId))) {
+            fail(entry.request(), RoutingErrors.connectionLost(hostId));
+        }
+    }
+
+    public void onUnreachable(String hostId) {
+        onResponsesLost(hostId);
+        lookup.evictHost(hostId);
+        lookup.running().forEach(groupId -> onLookup(groupId, lookup.onUnreachable(groupId, hostId)));
+    }
+
+    /** The transport did not accept these requests. */
+    public void onUnsent(LongArrayList requestIds) {
+        List<Entry> unsent = new ArrayList<>(0);
+        requestIds.forEachOrderedLong(requestId -> unsent.addAll(table.take(FORWARDED, requestId)));
+        unsent.forEach(entry -> fail(entry.request(), RoutingErrors.unsent(entry.request().groupId())));
+    }
+
+    // ---- failures and deadlines -------------------------------------------------------------------------------------
+
+    /** Fails a request, unless it has had no effect, only lacks a reachable leader, and may wait for one. */
+    public void fail(Request request, FlotillaException cause) {
+        lookup.evict(request.groupId()); // the leader may be cut off, stopped or gone
+        if (request instanceof ChunkRequest) {
+            request.reject(cause); // its callback belongs to this worker
+        } else if (!RoutingErrors.lacksLeader(request, cause) || !mayWaitForLeader(request) || isExpired(request)) {
+            userCode.fail(request, cause);
+        } else if (!needsLookup(request)) {
+            waitForLeader(request);
+        } else if (joinLookup((RoutedRequest<?>) request)) {
+            lookup.findLater(request.groupId());
+        }
+    }
+
+    /** Ends the requests whose deadline has passed, and retries those that wait. Call every few milliseconds. */
+    public void poll() {
+        for (State state : STATES) {
+            table.takeExpired(state, timers.nowNs(), TIMEOUTS_PER_POLL)
+                    .forEach(entry -> expire(state, entry.request()));
+        }
+        retryWaiting();
+        pollLookups();
+        startTransfers();
+    }
+
+    private void expire(State state, Request request) {
+        if (request instanceof DelayRequest pause) {
+            userCode.run(() -> pause.answer(null));
+        } else if (state == FORWARDED) {
+            fail(request, RoutingErrors.noResponse());
+        } else if (state == TRANSFER_QUEUED) {
+            userCode.fail(request, RoutingErrors.transferTimeout(request.groupId(), transfers.limit()));
+        } else if (state == LOOKING_UP_LEADER && !lookup.groupExists(request.groupId())) {
+            userCode.fail(request, RoutingErrors.lookupTimeout(request.groupId()));
+        } else {
+            userCode.fail(request, RoutingErrors.leaderTimeout(request));
+        }
+    }
+
+    private void startTransfers() {
+        transfers.removeFinished();
+        while (table.count(TRANSFER_QUEUED) > 0 && transfers.hasCapacity()) {
+            long position = table.keyAfter(TRANSFER_QUEUED, Long.MIN_VALUE);
+            Request request = Objects.requireNonNull(table.first(TRANSFER_QUEUED, position)).request();
+            if (isExpired(request)) {
+                return; // the next poll fails it
+            }
+            table.take(TRANSFER_QUEUED, position);
+            dispatch(request);
+        }
+    }
+
+    private boolean isExpired(Request request) {
+        return request.deadlineNs() - timers.nowNs() <= 0;
+    }
+
+    /** Fails all waiting requests on the calling thread, because the worker has stopped. */
+    public void close(FlotillaException cause) {
+        for (State state : STATES) {
+            table.takeIf(state, entry -> true).forEach(entry -> entry.request().reject(cause));
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.flotilla.engine.routing;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.request.ReadyRequest;
+import io.flotilla.request.Request;
+import io.flotilla.request.TransferRequest;
+
+/** The errors of requests that do not reach the replica or host that would serve them. */
+public final class RoutingErrors {
+    private RoutingErrors() {}
+
+    /**
+     * Whether a request had no effect, and failed only because it found no reachable leader. For a transfer, {@code
+     * LeadershipLost} instead means that a leader tried it.
+     */
+    static boolean lacksLeader(Request request, FlotillaException cause) {
+        return cause instanceof FlotillaException.NoLeader
+                || (!(request instanceof TransferRequest)
+                        && cause instanceof FlotillaException.LeadershipLost
+                        && cause.outcome() == Outcome.NOT_APPLIED);
+    }
+
+    public static FlotillaException remoteLimitReached() {
+        return new FlotillaException.Busy(
+                "too many host calls, and proposals for groups without a replica here, are in flight; back off");
+    }
+
+    static FlotillaException tooMany(RequestTable.State state, int limit) {
+        String waiting = switch (state) {
+            case PAUSED -> " requests are waiting for a retry";
+            case TRANSFER_QUEUED -> " leadership transfers are waiting";
+            default -> " requests are already waiting for a replica to become active or for a leader";
+        };
+        return new FlotillaException.Busy(limit + waiting + "; back off");
+    }
+
+    static FlotillaException olderRelease(String hostId, long groupId) {
+        return new FlotillaException.Unsupported("host " + hostId + ", the leader of group " + groupId
+                + ", runs a release without this call; upgrade it first");
+    }
+
+    static FlotillaException unsent(long groupId) {
+        return new FlotillaException.LeadershipLost(
+                Outcome.NOT_APPLIED,
+                "there is no connection to the host of the leader of group " + groupId
+                        + ", or its send queue is full: nothing was sent");
+    }
+
+    static FlotillaException connectionLost(String hostId) {
+        return new FlotillaException.LeadershipLost(
+                Outcome.UNKNOWN, "the connection to the leader's host " + hostId + " broke before it answered");
+    }
+
+    static FlotillaException noResponse() {
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.UNKNOWN, "no response from the other host before the deadline");
+    }
+
+    static FlotillaException leaderTimeout(Request request) {
+        return request instanceof ReadyRequest
+                ? new FlotillaException.DeadlineExceeded(
+                        Outcome.NOT_APPLIED, "group " + request.groupId() + " is not active on this host yet")
+                : new FlotillaException.NoLeader(request.groupId());
+    }
+
+    static FlotillaException lookupTimeout(long groupId) {
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.NOT_APPLIED, "the leader lookup for group " + groupId + " timed out");
+    }
+
+    static FlotillaException transferTimeout(long groupId, int running) {
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.NOT_APPLIED,
+                "the leadership transfer of group " + groupId + " timed out behind " + running
+                        + " others; start fewer at once");
+    }
+}

@@ -1,0 +1,49 @@
+package io.flotilla.engine.worker;
+
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups of a step worker whose replica is not in {@link ActiveReplicas} yet. The lifecycle changes these
+ * collections, and the request router reads them. All are keyed by group, and owned by the step worker.
+ */
+public final class StartingReplicas {
+    /** Starts that wait for their writes to become durable. */
+    public final NavigableMap<Long, Control.Start> bootstrapping = new TreeMap<>();
+    /** Starts that wait for the other initial members. */
+    public final NavigableMap<Long, Control.Start> waiting = new TreeMap<>();
+    /** Replicas that are visible, but stay disabled. */
+    public final NavigableMap<Long, Control.Start> quarantined = new TreeMap<>();
+    /** Groups that this host waits to join. */
+    public final Set<Long> joining = new TreeSet<>();
+    /** Groups whose replica installs a snapshot. */
+    public final Set<Long> installing = new TreeSet<>();
+
+    /** The start that has not led to an active replica yet, or never will; null if the group has none. */
+    public Control.@Nullable Start find(long groupId) {
+        Control.Start start = waiting.get(groupId);
+        start = start != null ? start : bootstrapping.get(groupId);
+        return start != null ? start : quarantined.get(groupId);
+    }
+
+    /** Removes and returns what {@link #find} returns. */
+    public Control.@Nullable Start remove(long groupId) {
+        Control.Start start = find(groupId);
+        waiting.remove(groupId);
+        bootstrapping.remove(groupId);
+        quarantined.remove(groupId);
+        return start;
+    }
+
+    public boolean isInstalling(long groupId) {
+        return installing.contains(groupId);
+    }
+
+    /** Whether a replica of the group is expected, although there is no start for it yet. */
+    public boolean isExpected(long groupId) {
+        return joining.contains(groupId) || isInstalling(groupId);
+    }
+}

@@ -1,0 +1,20 @@
+package io.flotilla.host;
+
+import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
+import io.flotilla.model.EntryKind;
+import io.flotilla.request.Proposal;
+/** Proposes a session entry until it is applied. The group recognises a repeated entry. */
+class SessionProposal extends RetriedRequest<ProposalResult> {
+    private final byte[] entry;
+
+    SessionProposal(RequestAdmission requests, long groupId, byte[] entry, Effect effect) {
+        super(requests, groupId, effect);
+        this.entry = entry;
+    }
+
+    @Override
+    final Proposal newAttempt(long timeoutNs, long nowNs) {
+        return new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, nowNs);
+    }
+}

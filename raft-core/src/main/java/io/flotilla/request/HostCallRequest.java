@@ -1,0 +1,46 @@
+package io.flotilla.request;
+
+import io.flotilla.Routing;
+import io.flotilla.codec.HostRequest;
+
+/** A request to a service on a named host; see {@link io.flotilla.HostCalls}. It belongs to no group. */
+public final class HostCallRequest extends RoutedRequest<byte[]> {
+    private final String hostId;
+    private final String service;
+    private final byte[] payload;
+
+    /** @param payload a copy that belongs to the request */
+    public HostCallRequest(String hostId, String service, byte[] payload, long timeoutNs) {
+        super(HostRequest.CallHost.WORKER_KEY, timeoutNs, Routing.LOCAL_ONLY);
+        this.hostId = hostId;
+        this.service = service;
+        this.payload = payload;
+    }
+
+    /** A request that the host's step worker refuses at once. Only {@code DeadlineExceeded} means that it is silent. */
+    public static HostCallRequest probe(String hostId, long timeoutNs) {
+        return new HostCallRequest(hostId, "", new byte[0], timeoutNs);
+    }
+
+    public boolean isProbe() {
+        return service.isEmpty();
+    }
+
+    public String hostId() {
+        return hostId;
+    }
+
+    public String service() {
+        return service;
+    }
+
+    /** The request to the service; read only. */
+    public byte[] payload() {
+        return payload;
+    }
+
+    @Override
+    int payloadBytes() {
+        return payload.length;
+    }
+}

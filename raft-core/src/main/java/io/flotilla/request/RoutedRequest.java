@@ -1,0 +1,74 @@
+package io.flotilla.request;
+
+import io.flotilla.Routing;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request with a payload that any host can send to the host that serves it.
+ *
+ * <p>From its admission on, it holds one memory permit: its {@link #weight}, counted against a {@link MemoryLimit}. The
+ * permit moves to another limit if the local replica appears, disappears or is replaced. It is released once, when the
+ * request ends, or passes to the batch in which a proposal is appended. Only the thread that owns the request uses it.
+ */
+public abstract sealed class RoutedRequest<T extends @Nullable Object> extends TimedRequest<T>
+        permits Proposal, GroupCallRequest, HostCallRequest {
+    /** The memory of a request's own objects, in bytes. Bounds the number of tiny requests. */
+    public static final int OVERHEAD_BYTES = 64;
+
+    private final Routing routing;
+    /** The limit that counts this request; null if none does. */
+    private @Nullable MemoryLimit permit;
+
+    RoutedRequest(long groupId, long timeoutNs, Routing routing) {
+        super(groupId, timeoutNs);
+        this.routing = routing;
+    }
+
+    /** Decides what happens if the local replica is not the leader. */
+    public final Routing routing() {
+        return routing;
+    }
+
+    abstract int payloadBytes();
+
+    /** The bytes that this request counts against a limit. */
+    public final long weight() {
+        return (long) payloadBytes() + OVERHEAD_BYTES;
+    }
+
+    /** Takes a permit from {@code limit}, in place of any other. Returns false, and holds none, if it does not fit. */
+    public final boolean acquirePermit(MemoryLimit limit) {
+        if (permit != limit) {
+            releasePermit();
+            permit = limit.admit(weight()) ? limit : null;
+        }
+        return permit != null;
+    }
+
+    @Override
+    public final void releasePermit() {
+        MemoryLimit limit = permit;
+        if (limit != null) {
+            limit.release(takePermit());
+        }
+    }
+
+    /** Passes the permit to the caller, which releases it with those of a whole batch. Returns its bytes. */
+    public final long takePermit() {
+        permit = null;
+        return weight();
+    }
+
+    /** Ends this request with the outcome of {@code result}, on the thread that completes it. */
+    public final void follow(CompletableFuture<T> result) {
+        var unused = result.whenComplete((value, cause) -> {
+            if (cause == null) {
+                releasePermit();
+                answer(value);
+            } else {
+                reject(cause);
+            }
+        });
+    }
+}
