@@ -422,7 +422,7 @@ public final class NodeHost implements AutoCloseable {
         requireOpen();
         SortedMap<String, String> book = NodeHostConfig.addressBook(hostIdToAddress);
         try {
-            host.engine.addresses().tell(book);
+            host.engine.addresses().setConfiguredAddresses(book);
         } catch (IllegalArgumentException e) {
             throw new FlotillaException.InvalidRequest(String.valueOf(e.getMessage()), e);
         }

@@ -1,17 +1,18 @@
 package io.flotilla.codec;
 
-import io.flotilla.LeaderInfo;
-import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEntry;
-import org.jspecify.annotations.Nullable;
-import io.flotilla.codec.HostResponse.ProposeOk;
 import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.LeaderInfo;
+import io.flotilla.codec.HostResponse.ProposeOk;
 import io.flotilla.config.Limits;
 import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.spi.BadFrameException;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes a {@link GroupCall}, and its result in the fields of a {@link ProposeOk}.
@@ -120,7 +121,12 @@ public final class GroupCallCodec {
 
     public static ProposeOk encodeResult(long requestId, @Nullable Object result) {
         if (result instanceof LeaderInfo leader) {
-            return new ProposeOk(requestId, 0, leader.term(), leader.replicaId(), leader.hostId().getBytes(UTF_8));
+            return new ProposeOk(
+                    requestId,
+                    0,
+                    leader.term(),
+                    leader.replicaId(),
+                    leader.hostId().getBytes(UTF_8));
         } else if (result instanceof MembershipEntry entry) {
             return new ProposeOk(requestId, entry.index(), entry.term(), 0, MembershipCodec.encode(entry.membership()));
         } else if (result instanceof Membership membership) {
@@ -145,9 +151,10 @@ public final class GroupCallCodec {
         }
         try {
             Membership membership = MembershipCodec.decode(data);
-            return (R) (call instanceof GroupCall.Change
-                    ? membership
-                    : new MembershipEntry(ok.index(), ok.term(), membership));
+            return (R)
+                    (call instanceof GroupCall.Change
+                            ? membership
+                            : new MembershipEntry(ok.index(), ok.term(), membership));
         } catch (CorruptRecordException | IllegalArgumentException e) {
             throw new BadFrameException(String.valueOf(e.getMessage()));
         }

@@ -39,8 +39,8 @@ public record Handshake(
     /** Feature: this store holds no founding replicas of its host, and asks to be let in though the host was met with another store. */
     public static final long JOINS = 2;
 
-    /** Feature: says where a group is led to hosts that have no replica of it ({@link HostMessage.GroupWanted}). */
-    public static final long GUIDES = 4;
+    /** Feature: says where a group is led to hosts that have no replica of it ({@link HostMessage.LeaderLookup}). */
+    public static final long LEADER_LOOKUP = 4;
 
     // Bit 8 is retired and must not be reused: release a3cde04 sends shared ReadIndex rounds to hosts that set it.
 

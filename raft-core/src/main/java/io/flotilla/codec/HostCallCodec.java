@@ -1,8 +1,8 @@
 package io.flotilla.codec;
 
-import io.flotilla.spi.BadFrameException;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.flotilla.spi.BadFrameException;
 import java.util.Objects;
 
 /** Encodes a {@link HostRequest.CallHost}: u8 length of the service's name, the name, and the request to the end. */

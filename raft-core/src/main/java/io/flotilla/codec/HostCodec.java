@@ -1,11 +1,11 @@
 package io.flotilla.codec;
 
-import io.flotilla.codec.HostMessage.GroupAt;
-import io.flotilla.codec.HostMessage.GroupWanted;
+import io.flotilla.codec.HostMessage.BootstrapConflict;
+import io.flotilla.codec.HostMessage.LeaderLookup;
+import io.flotilla.codec.HostMessage.LeaderLookupResponse;
 import io.flotilla.codec.HostMessage.Liveness;
-import io.flotilla.codec.HostMessage.Orphan;
-import io.flotilla.codec.HostMessage.OtherGroup;
 import io.flotilla.codec.HostMessage.Pinned;
+import io.flotilla.codec.HostMessage.RemovalQuery;
 import io.flotilla.codec.HostMessage.StoreAt;
 import io.flotilla.codec.HostMessage.Support;
 import io.flotilla.config.Limits;
@@ -18,8 +18,8 @@ import org.agrona.DirectBuffer;
 
 /**
  * The records of HOST frames: kind 1 {@link Pinned} {@code i64 storeIncarnation}, kind 2 {@link Liveness} {@code i64 processIncarnation}, kind 3 {@link
- * StoreAt} {@code i64 × 4 store point}, kind 4 {@link OtherGroup} {@code i64 groupId, i64 groupUid, u8 hasCommands, u8 isAnswer}, {@link MembershipCodec membership}, kind 5 {@link Orphan} {@code i64 groupId, i64 groupUid, i64 replicaId}, kind 6
- * {@link GroupWanted} {@code i64 groupId}, kind 7 {@link GroupAt} {@code i64 groupId, i64 groupUid, string leaderHost},
+ * StoreAt} {@code i64 × 4 store point}, kind 4 {@link BootstrapConflict} {@code i64 groupId, i64 groupUid, u8 hasCommands, u8 isAnswer}, {@link MembershipCodec membership}, kind 5 {@link RemovalQuery} {@code i64 groupId, i64 groupUid, i64 replicaId}, kind 6
+ * {@link LeaderLookup} {@code i64 groupId}, kind 7 {@link LeaderLookupResponse} {@code i64 groupId, i64 groupUid, string leaderHost},
  * kind 10 {@link HostMessage.Destroyed} {@code i64 groupId, i64 groupUid}, kind 11 {@link HostMessage.Draining} {@code u8 draining},
  * kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders},
  * kind 13 {@link HostMessage.Pulse} {@code u8 worker, i64 epoch, u8 notice, i64 groupId, i32 timeoutMs},
@@ -78,12 +78,13 @@ public final class HostCodec {
                 case OTHER_GROUP -> sink.accept(readOtherGroup(body, buffer, records));
                 case ORPHAN -> {
                     readAll(body, ORPHAN_LENGTH);
-                    sink.accept(new Orphan(body.readLong(), body.readLong(), body.readLong()));
+                    sink.accept(new RemovalQuery(body.readLong(), body.readLong(), body.readLong()));
                 }
                 case GROUP_WANTED ->
-                    sink.accept(new GroupWanted(readAll(body, Long.BYTES).readLong()));
+                    sink.accept(new LeaderLookup(readAll(body, Long.BYTES).readLong()));
                 case GROUP_AT -> {
-                    sink.accept(new GroupAt(body.readLong(), body.readLong(), body.readString(Limits.MAX_NAME_BYTES)));
+                    sink.accept(new LeaderLookupResponse(
+                            body.readLong(), body.readLong(), body.readString(Limits.MAX_NAME_BYTES)));
                     body.requireEnd();
                 }
                 case DESTROYED ->
@@ -134,7 +135,7 @@ public final class HostCodec {
         return report;
     }
 
-    private static OtherGroup readOtherGroup(PayloadReader body, DirectBuffer buffer, RecordWalker record)
+    private static BootstrapConflict readOtherGroup(PayloadReader body, DirectBuffer buffer, RecordWalker record)
             throws BadFrameException {
         long groupId = body.readLong();
         long groupUid = body.readLong();
@@ -143,7 +144,7 @@ public final class HostCodec {
         try {
             Membership membership = MembershipCodec.decode(
                     buffer, record.bodyOffset() + OTHER_GROUP_HEAD, record.bodyLength() - OTHER_GROUP_HEAD);
-            return new OtherGroup(groupId, groupUid, hasCommands, isAnswer, membership);
+            return new BootstrapConflict(groupId, groupUid, hasCommands, isAnswer, membership);
         } catch (CorruptRecordException e) {
             throw new BadFrameException(String.valueOf(e.getMessage()));
         }
@@ -166,10 +167,10 @@ public final class HostCodec {
 
     /** Bytes of a record, header included. */
     static int length(HostMessage message) {
-        if (message instanceof OtherGroup other) {
+        if (message instanceof BootstrapConflict other) {
             return RecordWalker.HEADER_LENGTH + OTHER_GROUP_HEAD + MembershipCodec.encode(other.membership()).length;
         }
-        if (message instanceof GroupAt at) {
+        if (message instanceof LeaderLookupResponse at) {
             int name = at.leaderHost().getBytes(StandardCharsets.UTF_8).length;
             return RecordWalker.HEADER_LENGTH + 2 * Long.BYTES + Short.BYTES + name;
         }
@@ -199,7 +200,7 @@ public final class HostCodec {
             return RecordWalker.HEADER_LENGTH + InitialMemberCodec.length(answer);
         }
         int body = message instanceof StoreAt ? STORE_POINT_LENGTH : Long.BYTES;
-        return RecordWalker.HEADER_LENGTH + (message instanceof Orphan ? ORPHAN_LENGTH : body);
+        return RecordWalker.HEADER_LENGTH + (message instanceof RemovalQuery ? ORPHAN_LENGTH : body);
     }
 
     static void append(FrameBuffer frame, HostMessage message) {
@@ -214,7 +215,7 @@ public final class HostCodec {
         } else if (message instanceof StoreAt at) {
             kind = STORE_AT;
             frame.append(at.point());
-        } else if (message instanceof OtherGroup other) {
+        } else if (message instanceof BootstrapConflict other) {
             kind = OTHER_GROUP;
             frame.appendLong(other.groupId());
             frame.appendLong(other.groupUid());
@@ -222,15 +223,15 @@ public final class HostCodec {
             frame.appendByte(other.isAnswer() ? 1 : 0);
             byte[] members = MembershipCodec.encode(other.membership());
             frame.append(members, 0, members.length);
-        } else if (message instanceof Orphan orphan) {
+        } else if (message instanceof RemovalQuery orphan) {
             kind = ORPHAN;
             frame.appendLong(orphan.groupId());
             frame.appendLong(orphan.groupUid());
             frame.appendLong(orphan.replicaId());
-        } else if (message instanceof GroupWanted wanted) {
+        } else if (message instanceof LeaderLookup wanted) {
             kind = GROUP_WANTED;
             frame.appendLong(wanted.groupId());
-        } else if (message instanceof GroupAt at) {
+        } else if (message instanceof LeaderLookupResponse at) {
             kind = GROUP_AT;
             frame.appendLong(at.groupId());
             frame.appendLong(at.groupUid());

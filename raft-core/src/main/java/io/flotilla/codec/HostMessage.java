@@ -23,14 +23,14 @@ public sealed interface HostMessage {
      * @param isAnswer the receiver has said so before of its own
      * @param membership of the sender's group
      */
-    record OtherGroup(long groupId, long groupUid, boolean hasCommands, boolean isAnswer, Membership membership)
+    record BootstrapConflict(long groupId, long groupUid, boolean hasCommands, boolean isAnswer, Membership membership)
             implements HostMessage {}
 
     /** A replica of the sender hears nobody of its group: if it was removed, whoever knows that is to tell it. */
-    record Orphan(long groupId, long groupUid, long replicaId) implements HostMessage {}
+    record RemovalQuery(long groupId, long groupUid, long replicaId) implements HostMessage {}
 
-    /** Callers of the sender propose in a group of which it has no replica: the receiver answers with {@link GroupAt}. */
-    record GroupWanted(long groupId) implements HostMessage {}
+    /** Callers of the sender propose in a group of which it has no replica: the receiver answers with {@link LeaderLookupResponse}. */
+    record LeaderLookup(long groupId) implements HostMessage {}
 
     /**
      * Where a group is, as the sender's replica knows it.
@@ -38,7 +38,7 @@ public sealed interface HostMessage {
      * @param groupUid of the group; 0 if the sender has no replica that takes part
      * @param leaderHost of the leader's host; empty if none is known
      */
-    record GroupAt(long groupId, long groupUid, String leaderHost) implements HostMessage {}
+    record LeaderLookupResponse(long groupId, long groupUid, String leaderHost) implements HostMessage {}
 
     /** The entry that destroys this group is committed. */
     record Destroyed(long groupId, long groupUid) implements HostMessage {}

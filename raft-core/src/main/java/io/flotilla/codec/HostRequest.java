@@ -79,7 +79,7 @@ public sealed interface HostRequest {
      * @param checksum of the file that was offered
      * @param offset of the first byte wanted; the length of the file says that all of it came, and is damaged
      */
-    record SnapshotPart(
+    record SnapshotChunk(
             long requestId,
             long groupId,
             long groupUid,

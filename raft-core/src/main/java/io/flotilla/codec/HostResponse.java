@@ -18,7 +18,7 @@ public sealed interface HostResponse {
 
     /** Bytes of a snapshot, at least one; where they end the next part begins. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
-    record SnapshotPartOk(long requestId, byte[] bytes) implements HostResponse {}
+    record SnapshotChunkOk(long requestId, byte[] bytes) implements HostResponse {}
 
     /**
      * It did not work.

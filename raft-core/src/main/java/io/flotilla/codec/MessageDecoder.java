@@ -92,10 +92,10 @@ public final class MessageDecoder {
         int third = at + MessageLayout.THIRD;
         return switch (kind) {
             case PRE_VOTE -> new PreVote(group, uid, from, to, term, index(b, first), index(b, second));
-            case PRE_VOTE_RESPONSE -> new PreVoteResponse(group, uid, from, to, term, truth(b, first));
+            case PRE_VOTE_RESPONSE -> new PreVoteResponse(group, uid, from, to, term, readBoolean(b, first));
             case REQUEST_VOTE ->
-                new RequestVote(group, uid, from, to, term, index(b, first), index(b, second), truth(b, third));
-            case VOTE_RESPONSE -> new VoteResponse(group, uid, from, to, term, truth(b, first));
+                new RequestVote(group, uid, from, to, term, index(b, first), index(b, second), readBoolean(b, third));
+            case VOTE_RESPONSE -> new VoteResponse(group, uid, from, to, term, readBoolean(b, first));
             case REPLICATE_ACK -> {
                 long field = b.getLong(first, LE);
                 yield new ReplicateAck(
@@ -224,7 +224,7 @@ public final class MessageDecoder {
         return value;
     }
 
-    private static boolean truth(DirectBuffer b, int at) throws BadFrameException {
+    private static boolean readBoolean(DirectBuffer b, int at) throws BadFrameException {
         byte value = b.getByte(at);
         if (value != 0 && value != 1) {
             throw new BadFrameException("a boolean must be 0 or 1, found " + value);

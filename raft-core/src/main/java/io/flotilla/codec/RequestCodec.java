@@ -3,13 +3,13 @@ package io.flotilla.codec;
 import io.flotilla.Outcome;
 import io.flotilla.codec.HostRequest.Propose;
 import io.flotilla.codec.HostRequest.Reconfigure;
+import io.flotilla.codec.HostRequest.SnapshotChunk;
 import io.flotilla.codec.HostRequest.SnapshotHeld;
-import io.flotilla.codec.HostRequest.SnapshotPart;
 import io.flotilla.codec.HostRequest.SnapshotWanted;
 import io.flotilla.codec.HostRequest.Transfer;
 import io.flotilla.codec.HostResponse.Failed;
 import io.flotilla.codec.HostResponse.ProposeOk;
-import io.flotilla.codec.HostResponse.SnapshotPartOk;
+import io.flotilla.codec.HostResponse.SnapshotChunkOk;
 import io.flotilla.codec.HostResponse.TransferOk;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
@@ -33,7 +33,7 @@ import org.agrona.DirectBuffer;
  *   1 Propose      payload to the end of the record
  *   2 Transfer     i64 target
  *   3 Reconfigure  u8 count, then for each: name hostId, u8 role (1 voter, 2 learner, 3 witness), string address
- *   4 SnapshotPart i64 source, i64 index, i64 checksum, i64 offset
+ *   4 SnapshotChunk i64 source, i64 index, i64 checksum, i64 offset
  *   5 SnapshotWanted i64 index
  *   6 SnapshotHeld i64 source, name hostId, i64 index, i64 term, i64 length, i64 checksum
  *   7 Reconfigure  i64 expectedIndex, then as kind 3
@@ -46,7 +46,7 @@ import org.agrona.DirectBuffer;
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text
  *   3 TransferOk
- *   4 SnapshotPartOk bytes to the end of the record
+ *   4 SnapshotChunkOk bytes to the end of the record
  * </pre>
  */
 public final class RequestCodec {
@@ -157,7 +157,7 @@ public final class RequestCodec {
             return new Reconfigure(requestId, groupId, groupUid, timeoutMs, readTarget(body), expectedIndex);
         }
         if (kind == SNAPSHOT_PART) {
-            SnapshotPart part = new SnapshotPart(
+            SnapshotChunk part = new SnapshotChunk(
                     requestId,
                     groupId,
                     groupUid,
@@ -293,7 +293,7 @@ public final class RequestCodec {
             return new ProposeOk(requestId, index, term, value, data);
         }
         if (kind == SNAPSHOT_PART_OK) {
-            return new SnapshotPartOk(requestId, body.readBytes(body.remaining()));
+            return new SnapshotChunkOk(requestId, body.readBytes(body.remaining()));
         }
         HostResponse response;
         if (kind == FAILED) {
@@ -310,7 +310,7 @@ public final class RequestCodec {
     static int length(HostRequest request) {
         if (request instanceof Reconfigure reconfigure) {
             return REQUEST_LENGTH + (reconfigure.isConditional() ? Long.BYTES : 0) + targetLength(reconfigure.target());
-        } else if (request instanceof SnapshotPart) {
+        } else if (request instanceof SnapshotChunk) {
             return REQUEST_LENGTH + 4 * Long.BYTES;
         } else if (request instanceof SnapshotHeld held) {
             return REQUEST_LENGTH
@@ -339,7 +339,7 @@ public final class RequestCodec {
             return PROPOSE_OK_LENGTH + (data == null ? 0 : data.length);
         } else if (response instanceof Failed failed) {
             return FAILED_LENGTH + cut(failed.message()).length;
-        } else if (response instanceof SnapshotPartOk part) {
+        } else if (response instanceof SnapshotChunkOk part) {
             return RESPONSE_LENGTH + part.bytes().length;
         }
         return RESPONSE_LENGTH;
@@ -364,7 +364,7 @@ public final class RequestCodec {
             HostCallCodec.append(frame, call);
         } else if (request instanceof Transfer transfer) {
             frame.appendLong(transfer.target());
-        } else if (request instanceof SnapshotPart part) {
+        } else if (request instanceof SnapshotChunk part) {
             frame.appendLong(part.source());
             frame.appendLong(part.index());
             frame.appendLong(part.checksum());
@@ -423,7 +423,7 @@ public final class RequestCodec {
             frame.appendByte(outcomeCode(failed.outcome()));
             frame.appendShort(text.length);
             frame.append(text, 0, text.length);
-        } else if (response instanceof SnapshotPartOk part) {
+        } else if (response instanceof SnapshotChunkOk part) {
             header(frame, length, SNAPSHOT_PART_OK);
             frame.appendLong(part.requestId());
             frame.append(part.bytes(), 0, part.bytes().length);

@@ -1,6 +1,5 @@
 package io.flotilla.engine;
 
-import io.flotilla.request.MemoryLimit;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
@@ -22,7 +21,7 @@ import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.HashThreads;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.runtime.ThreadRunner;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -35,6 +34,7 @@ import io.flotilla.replica.Completions;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Measurements;
+import io.flotilla.request.MemoryLimit;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -74,15 +74,15 @@ public final class Engine {
     private final LogDb store;
     private final Transport transport;
     private final HostIdentity identity;
-    private final PeerIncarnations pins;
-    private final RollbackDetector stores;
+    private final PeerIncarnations incarnations;
+    private final RollbackDetector rollbackDetector;
     private final LogWriter logWriter;
     private final LogReader logReader;
     private final MemoryBudget memory;
     private final ProposalLimit remoteLimit;
     private final ApplyPool applyPool;
     private final ApplyPool readPool;
-    private final SaveThreads saveThreads;
+    private final SnapshotThreads snapshotThreads;
     private final SnapshotStorage snapshots;
     private final SnapshotTransfers transfers;
     private final AgentRunner threads;
@@ -92,7 +92,7 @@ public final class Engine {
     private final List<StepWorker> workers = new ArrayList<>();
     private final List<AgentRunner.Running> stepRuns = new ArrayList<>();
     private final List<AgentRunner.Running> storeRuns = new ArrayList<>();
-    private final InboundDispatcher link;
+    private final InboundDispatcher dispatcher;
     private final RefusedHosts refused = new RefusedHosts();
 
     private final Clock clock;
@@ -135,11 +135,11 @@ public final class Engine {
         this.joins = Objects.equals(config.joining(), true) || joinRecorded.get();
         this.identity = HostIdentity.establish(store, config.directory(), config.deployment(), config.hostId(), random);
         identity.noteAddress(store, config.listenAddress());
-        this.pins = HostIdentity.readPins(store.records(), identity);
+        this.incarnations = HostIdentity.readPins(store.records(), identity);
         long processIncarnation = random.nextLong();
-        this.stores =
+        this.rollbackDetector =
                 new RollbackDetector(this, transport, identity, store.records(), processIncarnation, clock.nanoTime());
-        this.logWriter = new LogWriter(store, clock, this::reportAll, stores, metrics);
+        this.logWriter = new LogWriter(store, clock, this::postToAll, rollbackDetector, metrics);
         this.logReader = new LogReader(store, clock);
         EngineConfig engine = config.engine();
         this.memory = new MemoryBudget(engine.maxBytesInMemory());
@@ -148,7 +148,7 @@ public final class Engine {
         this.applyPool = new ApplyPool("apply", engine.applyWorkers(), stuckNs, clock);
         this.readPool = new ApplyPool("read", engine.readWorkers(), stuckNs, clock);
         this.snapshots = FileSnapshotStorage.of(config);
-        this.saveThreads = new SaveThreads(engine.applyWorkers(), clock);
+        this.snapshotThreads = new SnapshotThreads(engine.applyWorkers(), clock);
         this.transfers = new SnapshotTransfers(config.snapshotLimits(), snapshots, clock);
         this.addresses = new AddressBook(
                 config.hostId(), config.advertisedAddress(), transport, config.addresses(), store.records());
@@ -162,16 +162,16 @@ public final class Engine {
                 logReader,
                 applyPool,
                 readPool,
-                saveThreads,
+                snapshotThreads,
                 new HashThreads(clock),
                 snapshots,
                 transfers,
                 new Completions(config.completionExecutor()),
                 new StoreStall(engine.stepWorkers()),
                 remoteLimit,
-                pins,
-                stores::tell,
-                host -> !stores.counts(host),
+                incarnations,
+                rollbackDetector::sendStorePosition,
+                host -> !rollbackDetector.isTrusted(host),
                 events,
                 addresses,
                 destroyed,
@@ -179,9 +179,9 @@ public final class Engine {
         for (int i = 0; i < engine.stepWorkers(); i++) {
             workers.add(new StepWorker(i, context));
         }
-        this.link = new InboundDispatcher(this, identity, processIncarnation);
-        stores.begin(store);
-        transport.start(link);
+        this.dispatcher = new InboundDispatcher(this, identity, processIncarnation);
+        rollbackDetector.begin(store);
+        transport.start(dispatcher);
         AgentRunner configured = config.agentRunner();
         this.threads = configured != null ? configured : new ThreadRunner(clock, "flotilla-" + config.hostId());
         this.appliesApart = !engine.applyWithStep();
@@ -200,7 +200,7 @@ public final class Engine {
         if (appliesApart) {
             readPool.start(threads, this::onAgentFailure);
         }
-        saveThreads.start(threads, this::onAgentFailure);
+        snapshotThreads.start(threads, this::onAgentFailure);
         context.hashThreads().start(threads, this::onAgentFailure);
         transfers.start(threads, this::onAgentFailure);
         for (StepWorker worker : workers) {
@@ -211,7 +211,7 @@ public final class Engine {
     }
 
     /** Runs an agent that the engine does not need: if it dies, the log says so. */
-    public AgentRunner.Running runBeside(EngineAgent agent) {
+    public AgentRunner.Running startAgent(EngineAgent agent) {
         return threads.start(agent, (dead, cause) -> LOG.error("agent {} died", dead.roleName(), cause));
     }
 
@@ -222,7 +222,7 @@ public final class Engine {
         failure = words;
         for (StepWorker worker : workers) {
             if (worker != agent) {
-                worker.report(new WorkerEvent.Fenced(words));
+                worker.post(new WorkerEvent.Fenced(words));
             } else {
                 worker.die(words, new FlotillaException.Unavailable(Outcome.UNKNOWN, words, cause));
             }
@@ -232,7 +232,7 @@ public final class Engine {
     /** This host waits to become a member of the group. */
     public void expect(long groupId) {
         joins = true;
-        worker(workerOf(groupId)).order(new Control.Expect(groupId));
+        worker(workerOf(groupId)).submit(new Control.Expect(groupId));
     }
 
     /**
@@ -249,17 +249,17 @@ public final class Engine {
 
     /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
     public void onBootstrapped(List<String> otherHosts) {
-        stores.onBootstrapped(otherHosts);
+        rollbackDetector.onBootstrapped(otherHosts);
     }
 
     /** Whether the host is disabled because its data belongs to a second cluster. */
     public boolean isSplitBrain() {
-        return stores.isSplitBrain();
+        return rollbackDetector.isSplitBrain();
     }
 
     /** True if this store may be let in though its host was met with another. */
     boolean joins() {
-        return joins || (joinsUntilBootstrap && !stores.hasBootstrapped());
+        return joins || (joinsUntilBootstrap && !rollbackDetector.hasBootstrapped());
     }
 
     public Clock clock() {
@@ -323,14 +323,14 @@ public final class Engine {
                     forCaller ? worker.forCaller(done) : done,
                     (some, more) ->
                             Stream.concat(some.stream(), more.stream()).sorted().toList());
-            worker.order(new Control.Drain(timeoutNs, done));
+            worker.submit(new Control.Drain(timeoutNs, done));
         }
         return all;
     }
 
     public void undrain() {
         draining = false;
-        workers.forEach(worker -> worker.order(new Control.Undrain()));
+        workers.forEach(worker -> worker.submit(new Control.Undrain()));
     }
 
     public boolean isDraining() {
@@ -341,7 +341,7 @@ public final class Engine {
     public void broadcast(HostMessage message) {
         new TreeMap<>(transport.connections()).forEach((host, connection) -> {
             if (connection.connected()) {
-                worker(0).report(new WorkerEvent.Tell(host, message));
+                worker(0).post(new WorkerEvent.SendHostMessage(host, message));
             }
         });
     }
@@ -365,13 +365,13 @@ public final class Engine {
         return remoteLimit;
     }
 
-    public PeerIncarnations pins() {
-        return pins;
+    public PeerIncarnations incarnations() {
+        return incarnations;
     }
 
     /** Who has seen whose store where. */
-    RollbackDetector stores() {
-        return stores;
+    RollbackDetector rollbackDetector() {
+        return rollbackDetector;
     }
 
     int workerCount() {
@@ -395,32 +395,32 @@ public final class Engine {
 
     /** Why this host as a whole takes no part; null while it does. */
     public @Nullable String failure() {
-        String breakdown = breakdown();
-        return breakdown != null ? breakdown : stores.wentBack();
+        String breakdown = fatalFailure();
+        return breakdown != null ? breakdown : rollbackDetector.rollbackReason();
     }
 
     /** Why no replica can be started here; null while they can. One on a host that takes no part for another reason can be looked at. */
-    public @Nullable String breakdown() {
+    public @Nullable String fatalFailure() {
         return failure != null ? failure : logWriter.fenced();
     }
 
     /** Whether this host should be given leaderships: a leader with a full or stalled store blocks its group. */
     public boolean acceptsLeaders() {
-        return !draining && failure() == null && !isStoreFull() && commitUnderWayMs() < SLOW_STORE_MS;
+        return !draining && failure() == null && !isStoreFull() && pendingWriteAgeMs() < SLOW_STORE_MS;
     }
 
     /** How long the oldest pending write has waited for the log store, in milliseconds; 0 while the disk is full. */
-    public long commitUnderWayMs() {
+    public long pendingWriteAgeMs() {
         return TimeUnit.NANOSECONDS.toMillis(Math.max(
                 logWriter.savingForNs(),
-                isStoreFull() ? 0 : context.storeSilence().longestNs()));
+                isStoreFull() ? 0 : context.storeStall().longestNs()));
     }
 
     /** User code that does not return, in words. */
     public List<String> stuck() {
         List<String> words = applyPool.stuck();
         words.addAll(readPool.stuck());
-        words.addAll(saveThreads.pool().stuck());
+        words.addAll(snapshotThreads.pool().stuck());
         words.addAll(context.hashThreads().stuck());
         words.addAll(transfers.stuck());
         return words;
@@ -436,12 +436,12 @@ public final class Engine {
         for (StepWorker worker : workers) {
             worker.counters().addTo(all);
         }
-        all.put("frames_dropped_inbound", link.framesDropped());
+        all.put("frames_dropped_inbound", dispatcher.framesDropped());
         return all;
     }
 
     /** What waits, by name, without what is 0. Step workers look about once a second at what is theirs. */
-    public SortedMap<String, Long> underWay() {
+    public SortedMap<String, Long> gauges() {
         Gauges all = new Gauges();
         for (StepWorker worker : workers) {
             worker.counters().load().published().forEach(all::add);
@@ -452,35 +452,35 @@ public final class Engine {
         return all.published();
     }
 
-    void reportAll(WorkerEvent report) {
+    void postToAll(WorkerEvent report) {
         for (StepWorker worker : workers) {
-            worker.report(report);
+            worker.post(report);
         }
     }
 
     /** A host was met, with its own store: that is pinned, and the host is told so once the pin is durable. */
     void pin(String hostId, long incarnation) {
         refused.onAccepted(hostId, incarnation);
-        if (!pins.begin(hostId, incarnation)) {
+        if (!incarnations.begin(hostId, incarnation)) {
             return;
         }
         byte[] record = RecordCodec.encode(new StoredRecord.PinRecord(hostId, incarnation));
         saveRecord(new WriteBatch.RecordWrite(RecordKeys.pinKey(hostId), record), () -> {
-            pins.durable(hostId, incarnation);
-            worker(0).report(new WorkerEvent.Connected(hostId));
+            incarnations.durable(hostId, incarnation);
+            worker(0).post(new WorkerEvent.Connected(hostId));
         });
     }
 
     /** A host says that it has pinned our store; noted for the next starts, and whoever waited for it may begin. */
     void onPinnedBy(String hostId, long incarnation) {
-        if (!pins.wasPinnedBy(hostId, incarnation)) {
+        if (!incarnations.wasPinnedBy(hostId, incarnation)) {
             return;
         }
         byte[] record = RecordCodec.encode(new StoredRecord.PinnedByRecord(hostId, incarnation));
         saveRecord(new WriteBatch.RecordWrite(RecordKeys.pinnedByKey(hostId), record), () -> {
-            pins.pinnedByDurable(hostId, incarnation);
-            stores.checkForSplitBrain();
-            reportAll(new WorkerEvent.PinsChanged());
+            incarnations.pinnedByDurable(hostId, incarnation);
+            rollbackDetector.checkForSplitBrain();
+            postToAll(new WorkerEvent.PinsChanged());
         });
     }
 
@@ -490,8 +490,8 @@ public final class Engine {
     }
 
     /** A host was let in, and may say where it is. */
-    void onMet(Handshake remote) {
-        if (addresses.onMet(remote)) {
+    void onHandshake(Handshake remote) {
+        if (addresses.onHandshake(remote)) {
             byte[] record = RecordCodec.encode(new StoredRecord.AddressRecord(remote.address()));
             saveRecord(new WriteBatch.RecordWrite(AddressBook.key(remote.hostId()), record), () -> {});
         }
@@ -502,7 +502,7 @@ public final class Engine {
         StepWorker owner = worker(workerOf(groupId));
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
         CompletableFuture<@Nullable Void> done = owner.forCaller(durable);
-        owner.order(new Control.Save(write, durable));
+        owner.submit(new Control.Save(write, durable));
         return done;
     }
 
@@ -510,7 +510,7 @@ public final class Engine {
     void saveRecord(WriteBatch.RecordWrite write, Runnable whenDurable) {
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
         var unused = durable.thenRun(whenDurable);
-        worker(0).order(new Control.Save(write, durable));
+        worker(0).submit(new Control.Save(write, durable));
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.flotilla.engine;
 
-import io.flotilla.engine.routing.RoutingContext;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.DestroyedGroups;
@@ -9,10 +8,11 @@ import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
+import io.flotilla.engine.routing.RoutingContext;
 import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.HashThreads;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
@@ -30,7 +30,7 @@ import java.util.function.Predicate;
  * The state and services shared by a host's step workers.
  *
  * @param remoteLimit limits host calls, and requests for groups with no local replica
- * @param hostNews sends periodic host-level messages to peers; called by one worker
+ * @param periodicHostMessages sends periodic host-level messages to peers; called by one worker
  * @param awaitsStore whether the messages of a host are dropped until the log store has recorded its restart
  */
 record EngineContext(
@@ -43,22 +43,22 @@ record EngineContext(
         LogReader logReader,
         ApplyPool applyPool,
         ApplyPool readPool,
-        SaveThreads saveThreads,
+        SnapshotThreads snapshotThreads,
         HashThreads hashThreads,
         SnapshotStorage snapshotStorage,
         SnapshotTransfers transfers,
         Completions completions,
-        StoreStall storeSilence,
+        StoreStall storeStall,
         ProposalLimit remoteLimit,
-        PeerIncarnations pins,
-        Consumer<Outbound> hostNews,
+        PeerIncarnations incarnations,
+        Consumer<Outbound> periodicHostMessages,
         Predicate<String> awaitsStore,
         GroupEvents events,
         AddressBook addresses,
         DestroyedGroups destroyed,
         Measurements metrics) {
     Peers peers() {
-        return new Peers(pins, addresses, transport);
+        return new Peers(incarnations, addresses, transport);
     }
 
     RoutingContext routing() {

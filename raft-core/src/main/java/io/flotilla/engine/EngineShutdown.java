@@ -66,7 +66,8 @@ final class EngineShutdown {
 
     /** Closes the state machines on the apply threads, and stops all threads for user code. One that hangs is abandoned. */
     void stopUserCode(List<Runnable> closeMachines) {
-        boolean ended = attempt("stop snapshots", () -> context.saveThreads().stop(STOP_TIMEOUT_MS, cause));
+        boolean ended =
+                attempt("stop snapshots", () -> context.snapshotThreads().stop(STOP_TIMEOUT_MS, cause));
         ended &= attempt("stop snapshot transfers", () -> context.transfers().stop(STOP_TIMEOUT_MS, cause));
         ended &= attempt("stop hashes", () -> context.hashThreads().stop(STOP_TIMEOUT_MS, cause));
         ended &= attempt("stop lookups", () -> context.readPool().stop(STOP_TIMEOUT_MS, cause));

@@ -11,7 +11,7 @@ record FrameDelivery(WorkerParts parts) {
     void deliver(InboundBatch batch) {
         for (int i = 0; i < batch.messages.size(); i++) {
             deliver(batch.messages.get(i), batch);
-            parts.groups.actIfMany();
+            parts.groups.processIfMany();
         }
         for (int i = 0; i < batch.requests.size(); i++) {
             deliver(batch.requests.get(i), batch);
@@ -30,7 +30,7 @@ record FrameDelivery(WorkerParts parts) {
             parts.hibernation.onEcho(echo, batch.fromHost);
         } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
             parts.snapshotFetcher.onWitnessSnapshot(snapshot, batch.fromHost);
-        } else if (request instanceof HostRequest.SnapshotPart
+        } else if (request instanceof HostRequest.SnapshotChunk
                 || request instanceof HostRequest.SnapshotWanted
                 || request instanceof HostRequest.SnapshotHeld) {
             deliverSnapshotRequest(request, batch.fromHost);
@@ -43,7 +43,7 @@ record FrameDelivery(WorkerParts parts) {
         Replica replica = parts.groups.find(request.groupId(), request.groupUid());
         if (replica == null) {
             parts.server.refuse(request, fromHost, new FlotillaException.NoLeader(request.groupId()));
-        } else if (request instanceof HostRequest.SnapshotPart chunk) {
+        } else if (request instanceof HostRequest.SnapshotChunk chunk) {
             parts.snapshotSender.accept(chunk, fromHost, replica);
         } else if (request instanceof HostRequest.SnapshotWanted wanted && replica.failure() == null) {
             replica.onSnapshotWanted(wanted, fromHost);
@@ -59,7 +59,7 @@ record FrameDelivery(WorkerParts parts) {
             if (!parts.deletion.answerIfDestroyed(message.groupId(), batch.fromHost)) {
                 offerToMissingReplica(message, batch);
             }
-            parts.conflicts.onStranger(message, batch.fromHost);
+            parts.conflicts.onUnknownGroupMessage(message, batch.fromHost);
             return;
         }
         if (replica.failure() != null) {

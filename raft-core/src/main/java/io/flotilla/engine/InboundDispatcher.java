@@ -62,7 +62,7 @@ final class InboundDispatcher implements TransportListener {
                 Lane.MESSAGES,
                 Limits.MAX_FRAME_BYTES,
                 Handshake.MEMBERSHIP_CHANGES
-                        | Handshake.GUIDES
+                        | Handshake.LEADER_LOOKUP
                         | Handshake.EXPECTED_MEMBERSHIP
                         | Handshake.CALLS
                         | Handshake.HOST_CALLS
@@ -73,8 +73,8 @@ final class InboundDispatcher implements TransportListener {
                         | (engine.joins() ? Handshake.JOINS : 0),
                 hostId,
                 engine.addresses().own(),
-                engine.stores().now(),
-                engine.stores().seen(hostId)));
+                engine.rollbackDetector().now(),
+                engine.rollbackDetector().seen(hostId)));
     }
 
     @Override
@@ -91,9 +91,9 @@ final class InboundDispatcher implements TransportListener {
         } catch (BadFrameException e) {
             throw new HandshakeRefusedException(Reason.MALFORMED, String.valueOf(e.getMessage()));
         }
-        judge(remote, expectedHostId, certifiedHostId);
+        validate(remote, expectedHostId, certifiedHostId);
         String hostId = remote.hostId();
-        Long pinned = engine.pins().known(hostId);
+        Long pinned = engine.incarnations().known(hostId);
         boolean joins = (remote.features() & Handshake.JOINS) != 0;
         if (pinned != null && pinned != remote.storeIncarnation() && !joins) {
             engine.refusedHosts()
@@ -109,17 +109,17 @@ final class InboundDispatcher implements TransportListener {
                             + ": its store was wiped or replaced, so its votes and acknowledged entries are lost; its "
                             + "replicas must rejoin under new replica ids");
         }
-        engine.stores().judge(remote, expectedHostId != null);
-        if (engine.pins().featuresOf(hostId) != remote.features()) {
+        engine.rollbackDetector().validateHandshake(remote, expectedHostId != null);
+        if (engine.incarnations().featuresOf(hostId) != remote.features()) {
             byte[] record = RecordCodec.encode(new StoredRecord.FeaturesRecord(hostId, remote.features()));
             engine.saveRecord(new RecordWrite(RecordKeys.featuresKey(hostId), record), () -> {});
         }
-        save(engine.pins().reports().onHandshake(remote));
-        engine.pins().met(hostId, remote.storeIncarnation(), remote.features());
+        save(engine.incarnations().reports().onHandshake(remote));
+        engine.incarnations().onHandshake(hostId, remote.storeIncarnation(), remote.features());
         engine.pin(hostId, remote.storeIncarnation());
-        engine.onMet(remote);
+        engine.onHandshake(remote);
         if (expectedHostId == null) {
-            engine.reportAll(new WorkerEvent.AnswersLost(hostId));
+            engine.postToAll(new WorkerEvent.AnswersLost(hostId));
         }
         return hostId.intern(); // compared for every message with the names of members, which are interned too
     }
@@ -130,7 +130,7 @@ final class InboundDispatcher implements TransportListener {
         }
     }
 
-    private void judge(Handshake remote, @Nullable String expectedHostId, @Nullable String certifiedHostId)
+    private void validate(Handshake remote, @Nullable String expectedHostId, @Nullable String certifiedHostId)
             throws HandshakeRefusedException {
         if (remote.minVersion() > Handshake.PROTOCOL_VERSION || remote.maxVersion() < Handshake.PROTOCOL_VERSION) {
             throw new HandshakeRefusedException(
@@ -191,7 +191,7 @@ final class InboundDispatcher implements TransportListener {
     }
 
     private void onMessages(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
-        if (!engine.pins().isPinned(from) || !engine.stores().counts(from)) {
+        if (!engine.incarnations().isPinned(from) || !engine.rollbackDetector().isTrusted(from)) {
             framesDropped.incrementAndGet(); // its promises may not be counted before it is durable whose they are
             return;
         }
@@ -210,14 +210,14 @@ final class InboundDispatcher implements TransportListener {
     private InboundBatch batchFor(@Nullable InboundBatch[] batches, String from, int length, int worker) {
         InboundBatch batch = batches[worker];
         if (batch == null) {
-            batch = new InboundBatch(from, engine.pins(), length);
+            batch = new InboundBatch(from, engine.incarnations(), length);
             batches[worker] = batch;
         }
         return batch;
     }
 
     private void onRequests(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
-        if (!engine.pins().isPinned(from)) {
+        if (!engine.incarnations().isPinned(from)) {
             framesDropped.incrementAndGet();
             return;
         }
@@ -254,41 +254,41 @@ final class InboundDispatcher implements TransportListener {
 
     private void onHostMessage(String from, HostMessage message) {
         if (message instanceof HostMessage.Pinned pinned) {
-            engine.pins().onKnownBy(from, pinned.storeIncarnation());
+            engine.incarnations().onKnownBy(from, pinned.storeIncarnation());
             engine.onPinnedBy(from, pinned.storeIncarnation());
         } else if (message instanceof HostMessage.StoreAt at) {
-            engine.stores().onStoreAt(from, at.point());
-        } else if (message instanceof HostMessage.OtherGroup other) {
-            engine.worker(engine.workerOf(other.groupId())).report(new WorkerEvent.Other(other, from));
-        } else if (message instanceof HostMessage.Orphan orphan) {
-            engine.worker(engine.workerOf(orphan.groupId())).report(new WorkerEvent.Orphaned(orphan, from));
-        } else if (message instanceof HostMessage.GroupWanted wanted) {
-            engine.worker(engine.workerOf(wanted.groupId())).report(new WorkerEvent.Wanted(wanted.groupId(), from));
+            engine.rollbackDetector().onStoreAt(from, at.point());
+        } else if (message instanceof HostMessage.BootstrapConflict other) {
+            engine.worker(engine.workerOf(other.groupId())).post(new WorkerEvent.Other(other, from));
+        } else if (message instanceof HostMessage.RemovalQuery orphan) {
+            engine.worker(engine.workerOf(orphan.groupId())).post(new WorkerEvent.Orphaned(orphan, from));
+        } else if (message instanceof HostMessage.LeaderLookup wanted) {
+            engine.worker(engine.workerOf(wanted.groupId())).post(new WorkerEvent.Wanted(wanted.groupId(), from));
         } else if (message instanceof HostMessage.Destroyed destroyed) {
-            engine.worker(engine.workerOf(destroyed.groupId())).report(new WorkerEvent.Destroyed(destroyed));
+            engine.worker(engine.workerOf(destroyed.groupId())).post(new WorkerEvent.Destroyed(destroyed));
         } else if (message instanceof HostMessage.Draining state) {
-            engine.pins()
+            engine.incarnations()
                     .loads()
                     .onDraining(from, state.draining(), engine.clock().nanoTime());
         } else if (message instanceof HostMessage.LeaderCount count) {
-            engine.pins()
+            engine.incarnations()
                     .loads()
                     .onLeaderCount(from, count.leaders(), engine.clock().nanoTime());
         } else if (message instanceof HostMessage.Pulse pulse) {
-            engine.reportAll(new WorkerEvent.Pulsed(pulse, from));
+            engine.postToAll(new WorkerEvent.Pulsed(pulse, from));
         } else if (message instanceof HostMessage.Support support) {
-            engine.worker(engine.workerOf(support.groupId())).report(new WorkerEvent.Supported(support, from));
+            engine.worker(engine.workerOf(support.groupId())).post(new WorkerEvent.Supported(support, from));
         } else if (message instanceof HostMessage.PeerFeatures report) {
             save(
-                    engine.pins().isOwn(report.hostId())
+                    engine.incarnations().isOwn(report.hostId())
                             ? null
-                            : engine.pins().reports().onReport(report));
+                            : engine.incarnations().reports().onReport(report));
         } else if (message instanceof HostMessage.InitialMemberQuery query) {
-            engine.worker(engine.workerOf(query.groupId())).report(new WorkerEvent.MemberQueried(query, from));
+            engine.worker(engine.workerOf(query.groupId())).post(new WorkerEvent.MemberQueried(query, from));
         } else if (message instanceof HostMessage.InitialMemberAnswer answer) {
-            engine.worker(engine.workerOf(answer.groupId())).report(new WorkerEvent.MemberAnswered(answer, from));
-        } else if (message instanceof HostMessage.GroupAt at) {
-            engine.worker(engine.workerOf(at.groupId())).report(new WorkerEvent.Located(at, from));
+            engine.worker(engine.workerOf(answer.groupId())).post(new WorkerEvent.MemberAnswered(answer, from));
+        } else if (message instanceof HostMessage.LeaderLookupResponse at) {
+            engine.worker(engine.workerOf(at.groupId())).post(new WorkerEvent.Located(at, from));
         }
     }
 
@@ -301,12 +301,12 @@ final class InboundDispatcher implements TransportListener {
 
     @Override
     public void onConnected(String hostId) {
-        engine.reportAll(new WorkerEvent.Connected(hostId));
-        engine.stores().onConnected(hostId);
+        engine.postToAll(new WorkerEvent.Connected(hostId));
+        engine.rollbackDetector().onConnected(hostId);
     }
 
     @Override
     public void onUnreachable(String hostId) {
-        engine.reportAll(new WorkerEvent.Unreachable(hostId));
+        engine.postToAll(new WorkerEvent.Unreachable(hostId));
     }
 }

@@ -50,7 +50,8 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
      * hosts that are down, which cannot announce them. Called about once a second.
      */
     void repeatAnnouncements() {
-        Map<String, Transport.ConnectionInfo> connections = new TreeMap<>(parts.context.transport().connections());
+        Map<String, Transport.ConnectionInfo> connections =
+                new TreeMap<>(parts.context.transport().connections());
         connections.forEach((host, connection) -> {
             Long pin = peers.durablePin(host);
             if (pin != null && connection.connected()) {

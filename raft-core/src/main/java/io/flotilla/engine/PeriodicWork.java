@@ -14,8 +14,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
                 || parts.hibernation.hasBacklog()
                 || parts.admission.waiting() > 0;
         boolean loaded = parts.counters.load().isLoaded() || parts.memberStarts.hasWork();
-        return parts.timers.nextDeadlineNs(
-                parts.groups, callersWait, loaded, parts.hibernation.nextBeatNs());
+        return parts.timers.nextDeadlineNs(parts.groups, callersWait, loaded, parts.hibernation.nextBeatNs());
     }
 
     @Override
@@ -28,24 +27,24 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
     }
 
     @Override
-    public void lookAround() {
+    public void runHousekeeping() {
         long nowNs = parts.timers.nowNs();
         parts.context.applyPool().watch(nowNs);
         parts.context.readPool().watch(nowNs);
-        parts.context.saveThreads().pool().watch(nowNs);
+        parts.context.snapshotThreads().pool().watch(nowNs);
         parts.context.hashThreads().watch(nowNs);
         parts.context.transfers().watch(nowNs);
         if (parts.number == 0) {
-            parts.context.hostNews().accept(parts.outbound);
+            parts.context.periodicHostMessages().accept(parts.outbound);
             peers.repeatAnnouncements();
         }
-        parts.memberStarts.lookAround();
+        parts.memberStarts.runHousekeeping();
         parts.saves.onRoom();
-        parts.snapshotSender.lookAround();
+        parts.snapshotSender.runHousekeeping();
         parts.drainer.repeat();
         parts.compaction.syncNext();
-        parts.snapshotFetcher.lookAround();
-        parts.lifecycle.installs().lookAround(nowNs);
+        parts.snapshotFetcher.runHousekeeping();
+        parts.lifecycle.installs().runHousekeeping(nowNs);
         publishGauges();
     }
 
@@ -57,9 +56,9 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
         load.add("write_batches", parts.writes.inFlight());
         load.add("user_work", parts.userCode.waiting());
         load.add("timers_left_over", parts.groups.timersLeftOver());
-        parts.groups.tell(load);
-        parts.lifecycle.tell(load);
-        parts.saves.tell(load);
+        parts.groups.reportGauges(load);
+        parts.lifecycle.reportGauges(load);
+        parts.saves.reportGauges(load);
         load.publish();
         parts.counters.setSuspended(parts.groups.suspended());
     }
@@ -78,9 +77,11 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
     }
 
     @Override
-    public long storeSilentNs() {
+    public long storeStallNs() {
         long nowNs = parts.timers.protocolNowNs();
-        return parts.context.storeSilence().note(parts.number, Math.max(parts.writes.silentNs(nowNs), parts.readStall.stalledNs(nowNs)));
+        return parts.context
+                .storeStall()
+                .note(parts.number, Math.max(parts.writes.silentNs(nowNs), parts.readStall.stalledNs(nowNs)));
     }
 
     @Override

@@ -46,7 +46,7 @@ final class RollbackDetector implements LogWriter.Companion {
     private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
     private static final long PERIOD_NS = 1_000_000_000L;
     /** Key of the record of who has seen this store where it never was. */
-    private static final String WENT_BACK_KEY = "went-back";
+    private static final String ROLLBACK_KEY = "went-back";
 
     private final Engine engine;
     private final Transport transport;
@@ -54,7 +54,7 @@ final class RollbackDetector implements LogWriter.Companion {
     private final StoreHistory history;
     private final SeenStores seen;
 
-    private volatile @Nullable String wentBack;
+    private volatile @Nullable String rollbackReason;
     private volatile boolean splitBrain;
 
     /** The other initial members of each group that this store has bootstrapped. Guarded by this. */
@@ -84,18 +84,18 @@ final class RollbackDetector implements LogWriter.Companion {
         this.seen = new SeenStores(records);
         this.commits = history.beginning().commits();
         this.notedNs = nowNs;
-        byte[] record = records.get(WENT_BACK_KEY);
+        byte[] record = records.get(ROLLBACK_KEY);
         if (record != null) {
-            SeenRecord contradiction = HostIdentity.decode(WENT_BACK_KEY, record, SeenRecord.class);
-            wentBack = ownFailure(contradiction.hostId(), contradiction.point());
+            SeenRecord contradiction = HostIdentity.decode(ROLLBACK_KEY, record, SeenRecord.class);
+            rollbackReason = ownFailure(contradiction.hostId(), contradiction.point());
         }
     }
 
     /** Puts the opening on record, before anybody hears of it. Blocks for a commit; on a full disk the host takes part once there is space. */
     void begin(LogDb store) throws LogDbException {
-        String before = wentBack;
+        String before = rollbackReason;
         if (before != null) {
-            takeOut(before);
+            disableHost(before);
             return;
         }
         StorePoint beginning = history.beginning();
@@ -110,8 +110,8 @@ final class RollbackDetector implements LogWriter.Companion {
 
     /** Why this host takes no part: its store went back in time; null if nobody has noticed that. */
     @Nullable
-    String wentBack() {
-        return wentBack;
+    String rollbackReason() {
+        return rollbackReason;
     }
 
     /** Whether the host is disabled because its data belongs to a second cluster. */
@@ -122,7 +122,7 @@ final class RollbackDetector implements LogWriter.Companion {
     /** Whether this host runs an initial member whose peers all know this store as the first one of its host. */
     synchronized boolean hasBootstrapped() {
         return bootstrapped.stream()
-                .anyMatch(hosts -> engine.pins().missing(hosts).isEmpty());
+                .anyMatch(hosts -> engine.incarnations().missing(hosts).isEmpty());
     }
 
     /** Where this host's store is, on record. */
@@ -136,8 +136,8 @@ final class RollbackDetector implements LogWriter.Companion {
     }
 
     /** True if promises of that host may be counted, as far as its store goes. */
-    boolean counts(String otherHostId) {
-        return seen.counts(otherHostId);
+    boolean isTrusted(String otherHostId) {
+        return seen.isTrusted(otherHostId);
     }
 
     // ---- handshakes -------------------------------------------------------------------------------------------------
@@ -147,15 +147,15 @@ final class RollbackDetector implements LogWriter.Companion {
      *
      * @param wasCalled the other host is the one that was called
      */
-    void judge(Handshake remote, boolean wasCalled) throws HandshakeRefusedException {
-        if (wentBack == null && !history.contains(remote.seen())) {
-            onWentBack(remote.hostId(), remote.seen());
+    void validateHandshake(Handshake remote, boolean wasCalled) throws HandshakeRefusedException {
+        if (rollbackReason == null && !history.contains(remote.seen())) {
+            onRollback(remote.hostId(), remote.seen());
         }
         if (remote.seen().isKnown()
                 && remote.seen().store() != history.beginning().store()) {
             onFormerStore(new SeenRecord(remote.hostId(), remote.seen()));
         }
-        String why = wentBack;
+        String why = rollbackReason;
         if (why != null) {
             throw new HandshakeRefusedException(Reason.STORE_INCARNATION, why);
         }
@@ -166,25 +166,25 @@ final class RollbackDetector implements LogWriter.Companion {
         if (wasCalled && remote.store().isKnown() && !remote.store().canFollow(before)) {
             throw new HandshakeRefusedException(Reason.STORE_INCARNATION, words(remote.hostId(), hostId, before));
         }
-        if (seen.onMet(remote.hostId(), remote.store())) {
+        if (seen.onHandshake(remote.hostId(), remote.store())) {
             note(remote.hostId(), remote.store());
         }
     }
 
     /** A host that was let in, and let this one in, says where its store is. */
     void onStoreAt(String otherHostId, StorePoint point) {
-        if (seen.onSaid(otherHostId, point)) {
+        if (seen.onPositionReport(otherHostId, point)) {
             note(otherHostId, point);
         }
     }
 
     /** There is a connection to that host: it is told where this store is. */
     void onConnected(String otherHostId) {
-        engine.worker(0).report(new WorkerEvent.Tell(otherHostId, new HostMessage.StoreAt(history.now())));
+        engine.worker(0).post(new WorkerEvent.SendHostMessage(otherHostId, new HostMessage.StoreAt(history.now())));
     }
 
     /** Tells all hosts where this store is, about once a second: until one has heard it, it counts nothing from here. */
-    void tell(Outbound outbound) {
+    void sendStorePosition(Outbound outbound) {
         HostMessage.StoreAt now = new HostMessage.StoreAt(history.now());
         new TreeMap<>(transport.connections()).forEach((other, connection) -> {
             if (connection.connected()) {
@@ -197,15 +197,15 @@ final class RollbackDetector implements LogWriter.Companion {
         engine.saveRecord(SeenStores.record(otherHostId, point), () -> seen.onRecorded(otherHostId, point));
     }
 
-    private synchronized void onWentBack(String witness, StorePoint point) {
-        if (wentBack != null) {
+    private synchronized void onRollback(String witness, StorePoint point) {
+        if (rollbackReason != null) {
             return;
         }
         String why = ownFailure(witness, point);
-        wentBack = why;
-        takeOut(why);
+        rollbackReason = why;
+        disableHost(why);
         byte[] record = RecordCodec.encode(new SeenRecord(witness, point));
-        engine.saveRecord(new RecordWrite(WENT_BACK_KEY, record), () -> {});
+        engine.saveRecord(new RecordWrite(ROLLBACK_KEY, record), () -> {});
     }
 
     /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
@@ -229,7 +229,7 @@ final class RollbackDetector implements LogWriter.Companion {
     private synchronized void onFormerStore(SeenRecord former) {
         formerStore = former;
         if (!engine.joins() && hasBootstrapped()) {
-            onWentBack(former.hostId(), former.point());
+            onRollback(former.hostId(), former.point());
         }
     }
 
@@ -245,9 +245,9 @@ final class RollbackDetector implements LogWriter.Companion {
                 + " Rejoin with an empty data directory";
     }
 
-    private void takeOut(String why) {
+    private void disableHost(String why) {
         LOG.error("{}", why);
-        engine.reportAll(new WorkerEvent.TakenOut(why));
+        engine.postToAll(new WorkerEvent.HostDisabled(why));
     }
 
     private static String words(String host, String witness, StorePoint point) {
@@ -268,7 +268,7 @@ final class RollbackDetector implements LogWriter.Companion {
 
     @Override
     public void addTo(WriteBatch batch, long nowNs) {
-        if (writing != null || nowNs - notedNs < PERIOD_NS || wentBack != null) {
+        if (writing != null || nowNs - notedNs < PERIOD_NS || rollbackReason != null) {
             return;
         }
         StorePoint beginning = history.beginning();

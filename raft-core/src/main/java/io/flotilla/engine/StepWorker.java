@@ -34,24 +34,24 @@ import org.jspecify.annotations.Nullable;
  * depend on the write. They are sent with that iteration's frames.
  *
  * <p>Events are handled first and timers last, so after a pause, queued heartbeats are processed before any timeout
- * fires. The worker never blocks. Inputs queue in the {@link Inbox}. {@link Replica#act} carries out a group's work
+ * fires. The worker never blocks. Inputs queue in the {@link Inbox}. {@link Replica#process} carries out a group's work
  * through {@link WorkerServices}, {@code io.flotilla.raft.RaftNode} implements the protocol, and {@link Lifecycle}
  * starts and stops replicas.
  */
 public final class StepWorker implements EngineAgent {
     // A short iteration keeps the pulses on time.
-    private static final int REPORTS_PER_TURN = 8192;
-    private static final int FRAMES_PER_TURN = 256;
-    private static final int MESSAGES_PER_TURN = 8192;
-    private static final int REQUESTS_PER_TURN = 32_768;
-    private static final int ORDERS_PER_TURN = 1024;
+    private static final int EVENTS_PER_ITERATION = 8192;
+    private static final int FRAMES_PER_ITERATION = 256;
+    private static final int MESSAGES_PER_ITERATION = 8192;
+    private static final int REQUESTS_PER_ITERATION = 32_768;
+    private static final int CONTROLS_PER_ITERATION = 1024;
 
     private final WorkerParts parts;
     private final Inbox inbox;
     private final Timers timers;
     private final ActiveReplicas groups;
     private final FrameDelivery frames;
-    private final ReportDelivery reports;
+    private final EventDelivery events;
     private final PeriodicWork periodic;
 
     /** Creates a worker without replicas. {@code number} is its position among those of the host. */
@@ -61,8 +61,8 @@ public final class StepWorker implements EngineAgent {
         this.timers = parts.timers;
         this.groups = parts.groups;
         this.frames = new FrameDelivery(parts);
-        PeerEvents peerEvents = new PeerEvents(parts, parts.context.pins());
-        this.reports = new ReportDelivery(parts, peerEvents);
+        PeerEvents peerEvents = new PeerEvents(parts, parts.context.incarnations());
+        this.events = new EventDelivery(parts, peerEvents);
         this.periodic = new PeriodicWork(parts, peerEvents);
     }
 
@@ -74,13 +74,13 @@ public final class StepWorker implements EngineAgent {
     }
 
     /** Hands over an order of the host. Any thread. */
-    public void order(Control control) {
-        inbox.order(control);
+    public void submit(Control control) {
+        inbox.submit(control);
     }
 
     /** Hands over a report. Any thread; never dropped. */
-    void report(WorkerEvent report) {
-        inbox.report(report);
+    void post(WorkerEvent report) {
+        inbox.post(report);
     }
 
     /** Hands over what a frame brought; false if it is dropped because too many wait. {@link #wake} follows. */
@@ -112,33 +112,33 @@ public final class StepWorker implements EngineAgent {
     public int doWork() {
         EngineThreads.enter();
         try {
-            return turn();
+            return runIteration();
         } finally {
             EngineThreads.leave();
         }
     }
 
-    private int turn() {
+    private int runIteration() {
         long nowNs = parts.context.clock().nanoTime();
-        timers.beginTurn(nowNs);
-        parts.outbound.beginTurn();
-        parts.admission.beginTurn(groups.count() + groups.suspended());
-        int work = drainReports(REPORTS_PER_TURN);
-        work += drainNetwork(work < REPORTS_PER_TURN) + parts.hibernation.applyLapses();
-        groups.act();
-        work += drainOrders(ORDERS_PER_TURN) + drainRequests();
+        timers.beginIteration(nowNs);
+        parts.outbound.beginIteration();
+        parts.admission.beginIteration(groups.count() + groups.suspended());
+        int work = drainEvents(EVENTS_PER_ITERATION);
+        work += drainNetwork(work < EVENTS_PER_ITERATION) + parts.hibernation.applyLapses();
+        groups.process();
+        work += drainControls(CONTROLS_PER_ITERATION) + drainRequests();
         work += timers.run(periodic, groups);
-        groups.act();
+        groups.process();
         work += flush();
-        timers.endTurn(nowNs);
+        timers.endIteration(nowNs);
         return work;
     }
 
-    private int drainReports(int limit) {
+    private int drainEvents(int limit) {
         int count = 0;
-        for (WorkerEvent report = inbox.takeReport(); report != null; report = inbox.takeReport()) {
-            reports.deliver(report);
-            groups.actIfMany();
+        for (WorkerEvent report = inbox.takeEvent(); report != null; report = inbox.takeEvent()) {
+            events.deliver(report);
+            groups.processIfMany();
             if (++count == limit) {
                 break;
             }
@@ -150,7 +150,7 @@ public final class StepWorker implements EngineAgent {
     private int drainNetwork(boolean reportsDrained) {
         int count = 0;
         int messages = 0;
-        while (count < FRAMES_PER_TURN && messages < MESSAGES_PER_TURN) {
+        while (count < FRAMES_PER_ITERATION && messages < MESSAGES_PER_ITERATION) {
             InboundBatch batch = inbox.takeFrame();
             if (batch == null) {
                 if (reportsDrained) {
@@ -165,10 +165,10 @@ public final class StepWorker implements EngineAgent {
         return count;
     }
 
-    private int drainOrders(int limit) {
+    private int drainControls(int limit) {
         int count = 0;
-        for (Control order = inbox.takeOrder(); order != null; order = inbox.takeOrder()) {
-            onOrder(order);
+        for (Control order = inbox.takeControl(); order != null; order = inbox.takeControl()) {
+            onControl(order);
             if (++count == limit) {
                 break;
             }
@@ -178,18 +178,18 @@ public final class StepWorker implements EngineAgent {
 
     private int drainRequests() {
         int count = 0;
-        while (count < REQUESTS_PER_TURN) {
+        while (count < REQUESTS_PER_ITERATION) {
             Request request = parts.admission.take();
             if (request == null) {
                 break;
             }
             if (groups.find(request.groupId()) == null) {
-                drainOrders(Integer.MAX_VALUE); // the command that starts the replica may still be queued
+                drainControls(Integer.MAX_VALUE); // the command that starts the replica may still be queued
             }
             parts.router.submit(request);
             count++;
         }
-        parts.admission.endTurn();
+        parts.admission.endIteration();
         return count;
     }
 
@@ -220,7 +220,7 @@ public final class StepWorker implements EngineAgent {
 
     // ---- inputs -----------------------------------------------------------------------------------------------------
 
-    private void onOrder(Control order) {
+    private void onControl(Control order) {
         if (order instanceof Control.Start start) {
             parts.lifecycle.start(start);
         } else if (order instanceof Control.Stop stop) {
@@ -249,7 +249,7 @@ public final class StepWorker implements EngineAgent {
     /** The worker died: nothing of it may look alive, and every caller is told. */
     void die(String reason, FlotillaException cause) {
         try {
-            reports.takeOutAll(reason);
+            events.disableAll(reason);
             parts.records.onFenced(reason);
         } finally {
             parts.close(cause);
@@ -259,7 +259,7 @@ public final class StepWorker implements EngineAgent {
     /** The host closes and the worker's thread has ended: what came back last is taken, whoever still waits is told. */
     void close(FlotillaException cause) {
         try {
-            drainReports(Integer.MAX_VALUE);
+            drainEvents(Integer.MAX_VALUE);
         } finally {
             parts.close(cause);
         }

@@ -3,6 +3,7 @@ package io.flotilla.engine;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.hibernation.Hibernation;
+import io.flotilla.engine.hibernation.LossDetector;
 import io.flotilla.engine.lifecycle.BootstrapConflicts;
 import io.flotilla.engine.lifecycle.Drainer;
 import io.flotilla.engine.lifecycle.InitialMemberChecks;
@@ -20,7 +21,7 @@ import io.flotilla.engine.routing.RoutingContext;
 import io.flotilla.engine.runtime.CallbackExecutor;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.snapshot.SnapshotFetcher;
-import io.flotilla.engine.snapshot.SnapshotSaves;
+import io.flotilla.engine.snapshot.SnapshotScheduler;
 import io.flotilla.engine.snapshot.SnapshotSender;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Admission;
@@ -29,7 +30,6 @@ import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.engine.worker.Timers;
-import io.flotilla.engine.hibernation.LossDetector;
 
 /** Creates and connects the parts of one step worker. Each part uses only those that are created before it. */
 final class WorkerParts {
@@ -49,7 +49,7 @@ final class WorkerParts {
     final RequestRouter router;
     final PeerRequestServer server;
     final SnapshotSender snapshotSender;
-    final SnapshotSaves saves;
+    final SnapshotScheduler saves;
     final ReplicaDeletion deletion;
     final Drainer drainer;
     final Lifecycle lifecycle;
@@ -78,13 +78,19 @@ final class WorkerParts {
                 number, context.random().nextLong(), routing, groups, starting, timers, inbox, outbound, userCode);
         server = new PeerRequestServer(routing, router, groups, timers, inbox, outbound, userCode);
         snapshotSender = new SnapshotSender(context.transfers(), inbox, timers, groups);
-        saves = new SnapshotSaves(context.saveThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
+        saves = new SnapshotScheduler(
+                context.snapshotThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
         deletion = new ReplicaDeletion(writes, saves, outbound, userCode, context.destroyed(), context.events());
         drainer = new Drainer(groups, timers, outbound, context.peers(), server);
         WorkerServices services = new WorkerServices(
                 inbox, context, timers, groups, writes, outbound, router, userCode, saves, deletion, snapshotSender);
         Lifecycle.Host host = new Lifecycle.Host(
-                config, context.limits(), context.random(), context.pins(), context.transfers(), context.events());
+                config,
+                context.limits(),
+                context.random(),
+                context.incarnations(),
+                context.transfers(),
+                context.events());
         lifecycle = new Lifecycle(host, timers, groups, starting, writes, services, saves, counters, router);
         snapshotFetcher = new SnapshotFetcher(context.transfers(), inbox, timers, groups, router, lifecycle.installs());
         hibernation = new Hibernation(
@@ -95,16 +101,16 @@ final class WorkerParts {
                 groups,
                 timers,
                 outbound,
-                context.pins(),
+                context.incarnations(),
                 new LossDetector(groups, timers, outbound, writes));
         groups.setPolicy(hibernation);
-        memberChecks = new InitialMemberChecks(groups, context.pins(), context.events(), outbound);
+        memberChecks = new InitialMemberChecks(groups, context.incarnations(), context.events(), outbound);
         memberStarts =
                 new InitialMemberStarts(lifecycle, deletion, context.peers(), context.events(), timers, outbound);
         conflicts = new BootstrapConflicts(groups, lifecycle, timers, outbound);
         removalProbe = new RemovalProbe(context.transport(), groups, outbound);
         records = new RecordWrites(writes, services);
-        compaction = new Compaction(groups, timers, context.pins());
+        compaction = new Compaction(groups, timers, context.incarnations());
         readStall = new ReadStall(context.logReader());
     }
 

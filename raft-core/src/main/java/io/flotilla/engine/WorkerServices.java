@@ -1,6 +1,5 @@
 package io.flotilla.engine;
 
-import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.RecordCodec;
@@ -9,8 +8,9 @@ import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
 import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.runtime.CallbackExecutor;
-import io.flotilla.engine.snapshot.SnapshotSaves;
+import io.flotilla.engine.snapshot.SnapshotScheduler;
 import io.flotilla.engine.snapshot.SnapshotSender;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.ApplyWork;
@@ -32,7 +32,7 @@ import io.flotilla.replica.LookupTask;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
-import io.flotilla.replica.SaveTask;
+import io.flotilla.replica.SnapshotTask;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
@@ -60,7 +60,7 @@ final class WorkerServices implements ReplicaServices {
     private final Outbound outbound;
     private final RequestRouter router;
     private final CallbackExecutor userCode;
-    private final SnapshotSaves saves;
+    private final SnapshotScheduler saves;
     private final ReplicaDeletion deletion;
     private final SnapshotSender uploads;
     private final boolean applyWithStep;
@@ -77,7 +77,7 @@ final class WorkerServices implements ReplicaServices {
             Outbound outbound,
             RequestRouter router,
             CallbackExecutor userCode,
-            SnapshotSaves saves,
+            SnapshotScheduler saves,
             ReplicaDeletion deletion,
             SnapshotSender uploads) {
         this.inbox = inbox;
@@ -128,12 +128,12 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public boolean hasRoomToSave(Replica replica) {
+    public boolean tryReserveSnapshotThread(Replica replica) {
         return saves.takeThread(replica);
     }
 
     @Override
-    public void save(SaveTask task) {
+    public void save(SnapshotTask task) {
         saves.begin(task);
     }
 
@@ -168,7 +168,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public boolean lacksFeature(String hostId, long feature) {
-        return context.pins().lacksFeature(hostId, feature);
+        return context.incarnations().lacksFeature(hostId, feature);
     }
 
     @Override
@@ -221,8 +221,8 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public boolean isTakingOver(Replica replica, String toHost) {
-        return uploads.isTakingOver(replica, toHost);
+    public boolean isInstallingSnapshot(Replica replica, String toHost) {
+        return uploads.isInstallingSnapshot(replica, toHost);
     }
 
     @Override
@@ -237,12 +237,12 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost) {
-        inbox.report(new WorkerEvent.Offered(replica, offer, fromHost));
+        inbox.post(new WorkerEvent.Offered(replica, offer, fromHost));
     }
 
     @Override
-    public boolean snapshotsAreSent() {
-        return context.pins().allAreNew();
+    public boolean allPeersSupportSnapshotTransfer() {
+        return context.incarnations().allPeersSupportSnapshotTransfer();
     }
 
     @Override
@@ -262,17 +262,17 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public long featuresOf(String hostId) {
-        return context.pins().reportedFeaturesOf(hostId);
+        return context.incarnations().reportedFeaturesOf(hostId);
     }
 
     @Override
     public boolean isDraining(String hostId) {
-        return context.pins().loads().isDraining(hostId, timers.nowNs());
+        return context.incarnations().loads().isDraining(hostId, timers.nowNs());
     }
 
     @Override
     public String hostId() {
-        return context.pins().ownHostId();
+        return context.incarnations().ownHostId();
     }
 
     @Override

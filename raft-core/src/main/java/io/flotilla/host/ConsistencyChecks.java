@@ -79,10 +79,7 @@ final class ConsistencyChecks {
                         host, hosts.call(host, EXPECT, expect, Duration.ofNanos(Math.min(EXPECT_NS, leftNs / 2)))));
         return Futures.settled(answers.values())
                 .thenCompose(all -> new SessionProposal(
-                                requests,
-                                groupId,
-                                Markers.entry(token),
-                                RetriedRequest.Effect.READ_ONLY)
+                                requests, groupId, Markers.entry(token), RetriedRequest.Effect.READ_ONLY)
                         .start(until(deadlineNs).toNanos()))
                 .thenCompose(marked -> {
                     answers.replaceAll((host, expected) -> expected.thenCompose(nothing -> SilenceWatch.watch(
@@ -125,7 +122,7 @@ final class ConsistencyChecks {
         long token = request.getLong();
         if (!handle.status().isActive()) {
             throw new FlotillaException.Unavailable(
-                    Outcome.NOT_APPLIED, "the replica is not active: " + handle.words(), null);
+                    Outcome.NOT_APPLIED, "the replica is not active: " + handle.statusText(), null);
         }
         probes.values().removeIf(Probe::isExpired);
         if (probes.size() >= MAX_PROBES) {

@@ -1,12 +1,12 @@
 package io.flotilla.host;
 
-import io.flotilla.model.MembershipEntry;
 import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.FeatureRequest;
 import io.flotilla.request.MembershipRequest;

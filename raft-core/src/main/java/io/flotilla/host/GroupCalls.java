@@ -1,6 +1,5 @@
 package io.flotilla.host;
 
-import io.flotilla.request.GroupCallRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.LeaderInfo;
@@ -22,6 +21,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.CallerFuture;
+import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReconfigureRequest;
@@ -174,8 +174,8 @@ public final class GroupCalls {
     }
 
     public CompletableFuture<ProposalResult> repeat(SessionCommand command, Duration timeout) {
-        SessionProposal proposal = new SessionProposal(
-                requests, command.groupId(), ClientSession.entryOf(command), Effect.POSSIBLE);
+        SessionProposal proposal =
+                new SessionProposal(requests, command.groupId(), ClientSession.entryOf(command), Effect.POSSIBLE);
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         return proposal.start(Request.timeoutNs(timeout));
     }
@@ -191,7 +191,8 @@ public final class GroupCalls {
     }
 
     private <R extends @Nullable Object> CompletableFuture<R> once(long groupId, GroupCall<R> call, Duration timeout) {
-        GroupCallRequest<R> request = new GroupCallRequest<>(groupId, call, Request.timeoutNs(timeout), Routing.FORWARD);
+        GroupCallRequest<R> request =
+                new GroupCallRequest<>(groupId, call, Request.timeoutNs(timeout), Routing.FORWARD);
         requests.offer(request);
         return request;
     }

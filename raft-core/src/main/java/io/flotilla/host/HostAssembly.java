@@ -135,15 +135,15 @@ public final class HostAssembly {
         // A custom runner, such as the simulator, observes the host directly and needs no log of its changes.
         if (config.agentRunner() == null || config.listener() != null) {
             HostLog log = new HostLog(config.hostId(), clock.nanoTime());
-            agents.add(engine.runBeside(new HostMonitor(engine, transport, replicas, clock, log, config.listener())));
+            agents.add(engine.startAgent(new HostMonitor(engine, transport, replicas, clock, log, config.listener())));
         }
         LeaderBalancing balancing = config.leaderBalancing();
         if (balancing != null) {
-            agents.add(engine.runBeside(new LeaderBalancer(
+            agents.add(engine.startAgent(new LeaderBalancer(
                     balancing, engine, replicas, requests, () -> placement != null && placement.cached() != null)));
         }
         if (placement != null) {
-            agents.add(engine.runBeside(placement.start()));
+            agents.add(engine.startAgent(placement.start()));
         }
     }
 
@@ -163,7 +163,7 @@ public final class HostAssembly {
                 new TreeMap<>(transport.connections()),
                 store.info(),
                 engine.counters(),
-                engine.underWay());
+                engine.gauges());
     }
 
     public void awaitClosed() throws InterruptedException {

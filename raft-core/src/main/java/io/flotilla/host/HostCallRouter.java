@@ -1,14 +1,13 @@
 package io.flotilla.host;
 
-import io.flotilla.request.CallerFuture;
-import io.flotilla.request.HostCallRequest;
-
 import io.flotilla.FlotillaException;
 import io.flotilla.HostCalls;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.engine.Engine;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.Request;
 import java.time.Duration;
 import java.util.Map;
@@ -64,11 +63,12 @@ public final class HostCallRouter implements HostCalls {
         if (request.length > MAX_REQUEST_BYTES) {
             return new FlotillaException.PayloadTooBig(request.length, MAX_REQUEST_BYTES);
         }
-        if (engine.pins().lacksFeature(hostId, Handshake.HOST_CALLS)) {
+        if (engine.incarnations().lacksFeature(hostId, Handshake.HOST_CALLS)) {
             return new FlotillaException.Unsupported("host " + hostId + " runs an older release; upgrade it first");
         }
-        boolean known = engine.pins().acceptsRequests(hostId) && engine.pins().featuresOf(hostId) != 0;
-        return known || engine.pins().isOwn(hostId) ? null : notConnected(hostId, Outcome.NOT_APPLIED);
+        boolean known = engine.incarnations().acceptsRequests(hostId)
+                && engine.incarnations().featuresOf(hostId) != 0;
+        return known || engine.incarnations().isOwn(hostId) ? null : notConnected(hostId, Outcome.NOT_APPLIED);
     }
 
     private static FlotillaException notConnected(String hostId, Outcome outcome) {
@@ -77,8 +77,8 @@ public final class HostCallRouter implements HostCalls {
 
     /** Runs a call on this host. The future fails only with a {@link FlotillaException}. */
     CompletableFuture<byte[]> serve(String name, byte[] request) {
-        CompletableFuture<byte[]> result =
-                CompletableFuture.completedFuture(request).thenCompose(bytes -> service(name).serve(bytes));
+        CompletableFuture<byte[]> result = CompletableFuture.completedFuture(request)
+                .thenCompose(bytes -> service(name).serve(bytes));
         return Futures.map(result, answer -> {
             if (answer.length > RequestCodec.MAX_RESULT_BYTES) {
                 throw new FlotillaException.PayloadTooBig(answer.length, RequestCodec.MAX_RESULT_BYTES);

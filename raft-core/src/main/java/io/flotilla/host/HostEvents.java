@@ -27,7 +27,12 @@ public final class HostEvents implements GroupEvents {
         this.hasResolver = hasResolver;
     }
 
-    public void connect(Engine running, ReplicaCatalog records, ReplicaLifecycle replicas, GroupCallServer calls, HostCallRouter services) {
+    public void connect(
+            Engine running,
+            ReplicaCatalog records,
+            ReplicaLifecycle replicas,
+            GroupCallServer calls,
+            HostCallRouter services) {
         hostCalls.complete(services);
         engine.complete(running);
         catalog.complete(records);

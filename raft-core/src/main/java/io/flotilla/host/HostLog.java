@@ -152,7 +152,7 @@ public final class HostLog implements HostListener {
         }
         if (!waiting.isEmpty()) {
             ReplicaStatus first = groups.get(waiting.first());
-            String why = first == null ? "" : first.words();
+            String why = first == null ? "" : first.text();
             LOG.warn("cannot serve {}; {}", named(waiting), waiting.size() == 1 ? why : "status of the first: " + why);
         }
     }

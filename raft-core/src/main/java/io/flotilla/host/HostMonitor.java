@@ -153,7 +153,7 @@ public final class HostMonitor implements EngineAgent {
             tell(each -> each.onReplicaRemoved(group, replica));
         }
         if (now.hasFailed() && (before == null || !before.hasFailed())) {
-            tell(each -> each.onReplicaFailed(group, replica, now.words()));
+            tell(each -> each.onReplicaFailed(group, replica, now.text()));
         }
     }
 

@@ -62,7 +62,7 @@ public final class HostReads implements Reads {
     public @Nullable Object stale(long groupId, Object query) {
         ReplicaHandle handle = requests.fullReplica(groupId);
         if (handle.isStuck()) {
-            throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, handle.words(), null);
+            throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, handle.statusText(), null);
         }
         try {
             return handle.machine().lookup(query);

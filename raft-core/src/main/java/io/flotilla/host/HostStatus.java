@@ -46,11 +46,11 @@ public final class HostStatus {
         boolean live = !lifecycle.isClosed() && engine.failure() == null;
         boolean ready = live
                 && !engine.isStoreFull()
-                && engine.commitUnderWayMs() < STALLED_COMMIT_MS
+                && engine.pendingWriteAgeMs() < STALLED_COMMIT_MS
                 && lifecycle.failures().ofRecorded().isEmpty()
                 && lifecycle.joining().isEmpty()
                 && replicas.all().stream().allMatch(HostStatus::serves);
-        return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.breakdown(), ""));
+        return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""));
     }
 
     private static boolean serves(ReplicaHandle handle) {
@@ -79,7 +79,7 @@ public final class HostStatus {
         if (engine.isStoreFull()) {
             lines.add("the disk of the log store is full: proposals are refused until there is space");
         }
-        long commitMs = engine.commitUnderWayMs();
+        long commitMs = engine.pendingWriteAgeMs();
         if (commitMs >= SLOW_COMMIT_MS) {
             lines.add("the log store has not answered for " + commitMs + " ms: the disk is slow or stalled");
         }
@@ -102,9 +102,9 @@ public final class HostStatus {
             }
         });
         replicas.all().forEach(handle -> {
-            if (!handle.words().equals(OK) && !handle.isStuck() && !handle.isRemoved()) {
-                lines.add(
-                        "[" + handle.config().groupId() + ":" + handle.config().replicaId() + "] " + handle.words());
+            if (!handle.statusText().equals(OK) && !handle.isStuck() && !handle.isRemoved()) {
+                lines.add("[" + handle.config().groupId() + ":"
+                        + handle.config().replicaId() + "] " + handle.statusText());
             }
         });
         return lines;

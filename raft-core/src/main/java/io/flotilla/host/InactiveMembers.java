@@ -157,6 +157,6 @@ public final class InactiveMembers {
     }
 
     private boolean wasWiped() {
-        return !host.engine.pins().knowFormerStore().isEmpty();
+        return !host.engine.incarnations().knowFormerStore().isEmpty();
     }
 }

@@ -86,7 +86,7 @@ public final class LeaderBalancer implements EngineAgent {
         if (nowNs - roundAtNs >= 0 && transfers.isEmpty()) {
             roundAtNs = nowNs + settings.interval().toNanos();
             try {
-                balance(led, engine.pins().loads().leaderCounts(nowNs));
+                balance(led, engine.incarnations().loads().leaderCounts(nowNs));
             } catch (RuntimeException e) {
                 LOG.warn("leader balancing skips a round: {}", e.toString());
             }
@@ -103,9 +103,8 @@ public final class LeaderBalancer implements EngineAgent {
                     membership.isChanging() ? null : target(groupId, membership, led.size() - transfers.size(), counts);
             if (target != null) {
                 counts.merge(target, 1, Integer::sum);
-                transfers.add(requests.submit(
-                        TransferRequest.optional(
-                                groupId, GroupCalls.voterOn(membership, target), TRANSFER_TIMEOUT.toNanos())));
+                transfers.add(requests.submit(TransferRequest.optional(
+                        groupId, GroupCalls.voterOn(membership, target), TRANSFER_TIMEOUT.toNanos())));
             }
         }
     }

@@ -95,14 +95,14 @@ final class MarkerWatch {
         return info.appliedIndex() < info.commitIndex()
                 && !replica.isStuck()
                 && !engine.isStoreFull()
-                && engine.commitUnderWayMs() < stallMs;
+                && engine.pendingWriteAgeMs() < stallMs;
     }
 
     private FlotillaException stalled(GroupInfo info) {
         return new FlotillaException.Unavailable(
                 Outcome.NOT_APPLIED,
                 "the replica has made no progress for " + stallMs / 1_000 + " s at index " + info.appliedIndex()
-                        + " (status: " + replica.words() + "); check its disk and its connection to the leader",
+                        + " (status: " + replica.statusText() + "); check its disk and its connection to the leader",
                 null);
     }
 }

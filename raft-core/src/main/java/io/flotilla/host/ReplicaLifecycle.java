@@ -200,7 +200,7 @@ public final class ReplicaLifecycle implements GroupEvents {
         } else if (handle == null) {
             state = "is already starting or joining; stop it first";
         } else if (handle.status().hasFailed()) {
-            state = "is disabled (" + handle.words() + "); NodeHost.resume ends a quarantine";
+            state = "is disabled (" + handle.statusText() + "); NodeHost.resume ends a quarantine";
         } else {
             state = "is already running; stop it first";
         }
@@ -219,7 +219,7 @@ public final class ReplicaLifecycle implements GroupEvents {
                 prepared.entry().settings = handle.config();
                 catalog.put(prepared.entry());
                 replicas.put(handle);
-                engine.worker(handle.worker()).order(prepared.command());
+                engine.worker(handle.worker()).submit(prepared.command());
                 failures.clear(handle.config().groupId());
                 slot.joining = null;
                 slot.opened = DONE;
@@ -258,7 +258,7 @@ public final class ReplicaLifecycle implements GroupEvents {
         synchronized (lock) {
             slot = slots.get(groupId);
             if (!current || slot == null || slot.joining == null || isCancelled(slot) || !slot.opened.isDone()) {
-                engine.worker(engine.workerOf(groupId)).order(new Control.Declined(groupId));
+                engine.worker(engine.workerOf(groupId)).submit(new Control.Declined(groupId));
                 return;
             }
             group = slot.joining;
@@ -292,7 +292,7 @@ public final class ReplicaLifecycle implements GroupEvents {
             if (failures.onJoinFailed(groupId, String.valueOf(cause.getMessage()))) {
                 LOG.error("cannot join group {}, and will retry: {}", groupId, cause.getMessage(), cause);
             }
-            engine.worker(engine.workerOf(groupId)).order(new Control.Declined(groupId));
+            engine.worker(engine.workerOf(groupId)).submit(new Control.Declined(groupId));
         }
     }
 
@@ -342,7 +342,7 @@ public final class ReplicaLifecycle implements GroupEvents {
         CompletableFuture<@Nullable Void> released = MachineOpener.release(handle);
         if (!released.isDone()) {
             // A lookup is still running in the old state machine.
-            var unused = released.thenRun(() -> engine.worker(handle.worker()).order(new Control.Released(handle)));
+            var unused = released.thenRun(() -> engine.worker(handle.worker()).submit(new Control.Released(handle)));
             return;
         }
         CompletableFuture<@Nullable Void> opened = new CompletableFuture<>();
@@ -366,7 +366,7 @@ public final class ReplicaLifecycle implements GroupEvents {
                         failures.onOpenFailed(groupId, String.valueOf(e.getMessage()));
                     }
                 }
-                engine.worker(handle.worker()).order(new Control.NotRecovered(handle, String.valueOf(e.getMessage())));
+                engine.worker(handle.worker()).submit(new Control.NotRecovered(handle, String.valueOf(e.getMessage())));
             }
         } finally {
             opened.complete(null);
@@ -378,7 +378,7 @@ public final class ReplicaLifecycle implements GroupEvents {
     public void onRemoved(ReplicaKey key) {
         synchronized (lock) {
             catalog.onRemoved(key);
-            engine.pins().initialStores().forget(key.groupId());
+            engine.incarnations().initialStores().forget(key.groupId());
             Slot slot = slots.get(key.groupId());
             ReplicaHandle handle = replicas.get(key.groupId());
             if (!closed && slot != null && handle != null && handle.key().equals(key)) {
@@ -462,7 +462,7 @@ public final class ReplicaLifecycle implements GroupEvents {
                         }
                     });
                 });
-        engine.worker(engine.workerOf(groupId)).order(new Control.Stop(groupId, left));
+        engine.worker(engine.workerOf(groupId)).submit(new Control.Stop(groupId, left));
         return stopped;
     }
 
@@ -490,13 +490,13 @@ public final class ReplicaLifecycle implements GroupEvents {
         }
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
         RemovedRecord tombstone = new RemovedRecord(groupId, entry.group.replicaId(), entry.group.groupUid());
-        engine.worker(engine.workerOf(groupId)).order(new Control.Delete(tombstone, entry.snapshot, durable));
+        engine.worker(engine.workerOf(groupId)).submit(new Control.Delete(tombstone, entry.snapshot, durable));
         return Futures.relay(
                 durable.thenRun(() -> catalog.onRemoved(entry.key()))
                         .thenCompose(nothing -> cleanup.start(entry.key()))
                         .thenRun(() -> {
                             synchronized (lock) {
-                                engine.pins().initialStores().forget(groupId);
+                                engine.incarnations().initialStores().forget(groupId);
                                 slots.remove(groupId);
                             }
                         }),

@@ -92,13 +92,13 @@ public final class ReplicaStarter {
         if (engine.destroyed().contains(group.groupId())) {
             throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, group.groupId());
         }
-        String failure = engine.breakdown();
+        String failure = engine.fatalFailure();
         if (failure != null) {
-            throw takesNoPart(config.hostId(), failure);
+            throw hostDisabledError(config.hostId(), failure);
         }
     }
 
-    public static FlotillaException takesNoPart(String hostId, String failure) {
+    public static FlotillaException hostDisabledError(String hostId, String failure) {
         return new FlotillaException.Unavailable(
                 Outcome.NOT_APPLIED, "host " + hostId + " is disabled: " + failure, null);
     }
@@ -384,9 +384,9 @@ public final class ReplicaStarter {
             records.add(new RecordWrite(RecordKeys.groupKey(groupId), RecordCodec.encode(entry.group)));
             RecordWrite bound = ReplicaCatalog.hasJoined(entry.group)
                     ? null
-                    : engine.pins()
+                    : engine.incarnations()
                             .initialStores()
-                            .bind(entry.group, engine.pins().stores());
+                            .bind(entry.group, engine.incarnations().stores());
             if (bound != null) {
                 records.add(bound);
             }
@@ -411,7 +411,7 @@ public final class ReplicaStarter {
         }
         // After a membership change the initial members may be gone, so the replica no longer waits for them.
         boolean waits = !ReplicaCatalog.hasJoined(entry.group)
-                && engine.pins().initialStores().storeOf(groupId, config.hostId()) == 0
+                && engine.incarnations().initialStores().storeOf(groupId, config.hostId()) == 0
                 && state.memberships().get(state.memberships().size() - 1).index() <= 1;
         List<String> waitFor = waits ? otherHosts(entry.group.founding()) : List.of();
         return new Prepared(entry, new Control.Start(handle, state, firstWrite, records, waitFor, null));

@@ -1,8 +1,5 @@
 package io.flotilla.host;
 
-import io.flotilla.engine.routing.RoutingErrors;
-import io.flotilla.request.HostCallRequest;
-import io.flotilla.request.RoutedRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.Outcome;
@@ -10,6 +7,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.model.EntryKind;
 import io.flotilla.replica.MembershipTargets;
@@ -17,9 +15,11 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.DelayRequest;
+import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
+import io.flotilla.request.RoutedRequest;
 import io.flotilla.request.TimedRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -168,7 +168,7 @@ public final class RequestAdmission {
         }
         String failure = engine.failure();
         if (failure != null) {
-            return ReplicaStarter.takesNoPart(hostId, failure);
+            return ReplicaStarter.hostDisabledError(hostId, failure);
         }
         return timeoutNs > 0
                 ? null
@@ -211,7 +211,7 @@ public final class RequestAdmission {
             throw new FlotillaException.WitnessReplica(groupId);
         }
         if (engine.isSplitBrain()) {
-            throw ReplicaStarter.takesNoPart(hostId, String.valueOf(engine.failure()));
+            throw ReplicaStarter.hostDisabledError(hostId, String.valueOf(engine.failure()));
         }
         return handle;
     }

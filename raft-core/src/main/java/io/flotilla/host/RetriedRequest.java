@@ -1,10 +1,10 @@
 package io.flotilla.host;
 
-import io.flotilla.request.RoutedRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.Limits;
 import io.flotilla.request.CallerFuture;
+import io.flotilla.request.RoutedRequest;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

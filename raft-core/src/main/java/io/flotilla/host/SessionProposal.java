@@ -4,6 +4,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.model.EntryKind;
 import io.flotilla.request.Proposal;
+
 /** Proposes a session entry until it is applied. The group recognises a repeated entry. */
 class SessionProposal extends RetriedRequest<ProposalResult> {
     private final byte[] entry;

@@ -1,10 +1,10 @@
 package io.flotilla.host;
 
-import io.flotilla.codec.HostRequest;
-import io.flotilla.request.HostCallRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.codec.HostRequest;
 import io.flotilla.engine.Engine;
+import io.flotilla.request.HostCallRequest;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -27,7 +27,7 @@ final class SilenceWatch {
     /** Returns a future that follows {@code call}, unless the host goes silent first. */
     static CompletableFuture<byte[]> watch(
             Engine engine, RequestAdmission requests, String hostId, CompletableFuture<byte[]> call) {
-        if (engine.pins().isOwn(hostId)) {
+        if (engine.incarnations().isOwn(hostId)) {
             return call;
         }
         SilenceWatch watch = new SilenceWatch(requests, hostId);

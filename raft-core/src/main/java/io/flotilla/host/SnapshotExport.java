@@ -36,7 +36,7 @@ public final class SnapshotExport {
         if (handle.isStuck()
                 || (handle.machine().appliedIndex() == 0 && !handle.status().hasFailed())) {
             throw new FlotillaException.SnapshotFailed(
-                    handle.key() + " cannot take a snapshot now: " + handle.words(), null);
+                    handle.key() + " cannot take a snapshot now: " + handle.statusText(), null);
         }
         Duration timeout = Limits.MAX_TIMEOUT;
         engine.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos())), timeout);
@@ -52,8 +52,7 @@ public final class SnapshotExport {
                     Duration.ofMillis((long) QUORUM_TIMEOUTS * before.config().electionTimeoutMs());
             try {
                 engine.await(
-                        requests.submit(
-                                new ReadRequest(groupId, ReadRequest.BARRIER, Request.timeoutNs(timeout))),
+                        requests.submit(new ReadRequest(groupId, ReadRequest.BARRIER, Request.timeoutNs(timeout))),
                         Limits.MAX_TIMEOUT);
                 return true;
             } catch (FlotillaException.NoLeader | FlotillaException.DeadlineExceeded e) {

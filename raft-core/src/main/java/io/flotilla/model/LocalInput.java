@@ -41,7 +41,7 @@ public sealed interface LocalInput {
     record Transfer(long target) implements LocalInput {}
 
     /** Lead no more, whoever follows: the host of this leader can finish nothing, and nobody could take over in order. */
-    record Resign() implements LocalInput {}
+    record StepDown() implements LocalInput {}
 
     /**
      * Change who belongs to the group; the replica must be leader. What is refused is told by {@link Update#changeRefused}, the rest by the memberships
@@ -61,7 +61,7 @@ public sealed interface LocalInput {
     }
 
     /** While a change is under way: the log stores that this host has met, for members that have none on record. */
-    record StoresMet(KnownStores stores) implements LocalInput {}
+    record StoresKnown(KnownStores stores) implements LocalInput {}
 
     /** Changes the group's features. Ignored unless this replica leads and no membership entry is uncommitted. */
     record SetFeatures(GroupFeatures features) implements LocalInput {}

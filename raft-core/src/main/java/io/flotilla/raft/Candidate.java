@@ -24,7 +24,7 @@ final class Candidate extends Contender {
         Raft raft = raft();
         Replicas replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {
-            if (i != replicas.self() && replicas.decides(i)) {
+            if (i != replicas.self() && replicas.isVoter(i)) {
                 raft.outbox()
                         .sendAfterPersist(new RequestVote(
                                 raft.groupId(),

@@ -59,7 +59,7 @@ final class Election {
 
     /** Answers a pre-vote request without changing the term, the vote, the role or the timer (thesis §9.6). */
     void onPreVote(PreVote message) {
-        if (isBoundByLease() || (message.term() > raft.term() && raft.isLeaderSettled())) {
+        if (isBoundByLease() || (message.term() > raft.term() && raft.hasRecentLeader())) {
             raft.ignore(message, "heard from a leader recently");
             return;
         }
@@ -84,7 +84,7 @@ final class Election {
             return;
         }
         if (message.term() > raft.term()) {
-            if (!message.transfer() && raft.isLeaderSettled()) {
+            if (!message.transfer() && raft.hasRecentLeader()) {
                 raft.ignore(message, "heard from a leader recently");
                 return;
             }

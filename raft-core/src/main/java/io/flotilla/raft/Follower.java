@@ -48,7 +48,7 @@ class Follower extends Role {
     }
 
     @Override
-    void tell(Backlog backlog) {
+    void tell(GaugeSink backlog) {
         backlog.add("reads_unplaced", reads == null ? 0 : reads.waiting());
     }
 

@@ -49,7 +49,7 @@ final class Leader extends Role {
 
     private boolean timeoutNowSent;
     /** Members have left with the newest membership, and are told once it is committed. */
-    private boolean farewell;
+    private boolean removalNoticePending;
     /** The membership in force is not the last one of its change, or leaves this leader out. */
     private boolean changing;
 
@@ -110,7 +110,7 @@ final class Leader extends Role {
     }
 
     @Override
-    void tell(Backlog backlog) {
+    void tell(GaugeSink backlog) {
         backlog.add("reads_unplaced", reads.waiting());
         replication.tell(backlog);
     }
@@ -164,7 +164,7 @@ final class Leader extends Role {
             if (canAskOthers() && raft().nowNs() - reads.waitingSinceNs() >= READ_PATIENCE_NS) {
                 readVoters.askOthers(reads.sequence());
             }
-            replication.tellCommit(reads.pendingSequence());
+            replication.sendCommitIndex(reads.pendingSequence());
         } else if (input instanceof LocalInput.RangeRead read) {
             replication.rangeRead(read);
         } else if (input instanceof LocalInput.Unreachable unreachable) {
@@ -177,11 +177,11 @@ final class Leader extends Role {
             shareMatch();
         } else if (input instanceof LocalInput.Transfer transfer) {
             beginTransfer(transfer.target());
-        } else if (input instanceof LocalInput.Resign) {
+        } else if (input instanceof LocalInput.StepDown) {
             raft().becomeFollower(raft().term(), 0);
         } else if (input instanceof LocalInput.Reconfigure reconfigure) {
             append(change.begin(reconfigure));
-        } else if (input instanceof LocalInput.StoresMet met) {
+        } else if (input instanceof LocalInput.StoresKnown met) {
             append(change.stores(met.stores()));
         } else if (input instanceof LocalInput.SetFeatures set) {
             append(change.features(set.features()));
@@ -276,7 +276,7 @@ final class Leader extends Role {
         lease.revoke();
         onLiveness(raft().nowNs());
         changing = isChanging();
-        farewell = !raft().membership().isJoint();
+        removalNoticePending = !raft().membership().isJoint();
         counting = true;
         work = true;
     }
@@ -304,11 +304,11 @@ final class Leader extends Role {
             counting = false;
             commitByCounting();
         }
-        if (changing && goOnChanging()) {
+        if (changing && advanceMembershipChange()) {
             return;
         }
-        if (farewell && log.memberships().currentIndex() <= log.commit()) {
-            sayFarewell();
+        if (removalNoticePending && log.memberships().currentIndex() <= log.commit()) {
+            notifyRemovedMembers();
         }
         if ((reads.hasGathered() || lease.wantsRenewal()) && hasCommittedInTerm()) {
             boolean hasMany = reads.gatheredCallers() >= MANY_READS;
@@ -349,20 +349,20 @@ final class Leader extends Role {
         return replication.neededFrom();
     }
 
-    private void sayFarewell() {
-        farewell = false;
+    private void notifyRemovedMembers() {
+        removalNoticePending = false;
         for (long left : log.memberships().left()) {
             if (left != raft().selfId()) {
-                raft().tellRemoved(left);
+                raft().sendRemovalNotice(left);
             }
         }
     }
 
     /** Takes the next step of a change when it is due. @return true if this leader has left its group, and leads no more */
-    private boolean goOnChanging() {
+    private boolean advanceMembershipChange() {
         append(change.next());
         if (change.isOver()) {
-            sayFarewell();
+            notifyRemovedMembers();
             raft().becomeFollower(raft().term(), 0);
             return true;
         }
@@ -374,7 +374,7 @@ final class Leader extends Role {
         long index = replication.reachedByQuorum();
         if (index > log.commit() && log.termAt(index) == raft().term()) {
             log.commitTo(index);
-            replication.welcome();
+            replication.updateCommittedMembers();
         }
     }
 
@@ -383,7 +383,7 @@ final class Leader extends Role {
         long match = replication.matchOfAll();
         if (match > raft().matchedByAll()) {
             raft().matchedByAll(match);
-            replication.tellMatch(match);
+            replication.sendMinMatchIndex(match);
         }
     }
 
@@ -415,7 +415,7 @@ final class Leader extends Role {
         if (target == raft().selfId()) {
             raft().endTransfer(target, false, "replica " + target + " is already the leader");
         } else if (position < 0
-                || !replicas.decides(position)
+                || !replicas.isVoter(position)
                 || !raft().membership().voters().containsKey(target)) {
             raft().endTransfer(target, false, "replica " + target + " is not a voter");
         } else if (raft().transferTarget() != 0) {

@@ -62,7 +62,7 @@ final class Outbox {
     }
 
     /** True if a promise was made that {@link #flush} has not seen. */
-    boolean hasPromises() {
+    boolean hasMessagesAwaitingPersist() {
         return !round.isEmpty();
     }
 

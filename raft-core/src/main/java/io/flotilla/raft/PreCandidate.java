@@ -21,7 +21,7 @@ final class PreCandidate extends Contender {
         Raft raft = raft();
         Replicas replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {
-            if (i != replicas.self() && replicas.decides(i)) {
+            if (i != replicas.self() && replicas.isVoter(i)) {
                 raft.election().ask(replicas.idAt(i));
             }
         }

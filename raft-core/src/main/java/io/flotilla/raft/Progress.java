@@ -111,7 +111,7 @@ final class Progress {
         return heardAtNs;
     }
 
-    void heard(long nowNs) {
+    void markActive(long nowNs) {
         heardAtNs = nowNs;
         answered = true;
         hasAnswered = true;
@@ -220,7 +220,7 @@ final class Progress {
     // ---- replication ------------------------------------------------------------------------------------------------
 
     /** It has the log's end, or had it a heartbeat ago. */
-    void current(long nowNs) {
+    void markCaughtUp(long nowNs) {
         current = true;
         currentAtNs = nowNs;
         inSyncAtNs = nowNs;
@@ -231,7 +231,7 @@ final class Progress {
     }
 
     /** Discounts a time in which the member was not expected to answer. */
-    void skip(long ns, long nowNs) {
+    void shiftTimers(long ns, long nowNs) {
         if (liveness == Liveness.HEARTBEATS) {
             heardAtNs = Math.min(heardAtNs + ns, nowNs);
             inSyncAtNs = Math.min(inSyncAtNs + ns, nowNs);

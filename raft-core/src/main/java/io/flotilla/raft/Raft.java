@@ -100,7 +100,7 @@ final class Raft {
         } else if (message instanceof Removed) {
             update().leftByRepair |= Repair.isBetween(message.term(), term);
             update().removed |= !update().leftByRepair;
-        } else if (replicas.positionOf(message.from()) < 0 && !isHeard(message)) {
+        } else if (replicas.positionOf(message.from()) < 0 && !acceptsNonMember(message)) {
             ignore(message, "from a non-member");
         } else if (message instanceof PreVote preVote) {
             election().onPreVote(preVote);
@@ -158,7 +158,7 @@ final class Raft {
     /** True if {@link #flush} would change the update. */
     boolean hasWork() {
         return role.hasWork()
-                || outbox().hasPromises()
+                || outbox().hasMessagesAwaitingPersist()
                 || outbox().hasReleased()
                 || log.hasUnwritten()
                 || durability.isHardStateChanged()
@@ -226,7 +226,7 @@ final class Raft {
     /** Asks whether an election could be won; the term stays (thesis §9.6). No leader is known, so that others are granted theirs. */
     PreCandidate becomePreCandidate() {
         PreCandidate preCandidate = new PreCandidate(this);
-        stand(preCandidate);
+        startCampaign(preCandidate);
         observer.onCampaign(term + 1, true);
         return preCandidate;
     }
@@ -235,12 +235,12 @@ final class Raft {
     Candidate becomeCandidate(boolean forTransfer) {
         setTermAndVote(term + 1, config.key().replicaId());
         Candidate candidate = new Candidate(this, forTransfer);
-        stand(candidate);
+        startCampaign(candidate);
         observer.onCampaign(term, false);
         return candidate;
     }
 
-    private void stand(Role newRole) {
+    private void startCampaign(Role newRole) {
         leaderId = 0;
         enter(newRole);
         timer.restart(nowNs);
@@ -292,7 +292,7 @@ final class Raft {
      * True while a leader is in office as far as this replica can tell: votes for later terms are not considered (thesis
      * §4.2.3). Only with check-quorum, which makes a leader that lost its quorum go.
      */
-    boolean isLeaderSettled() {
+    boolean hasRecentLeader() {
         if (!config.checkQuorum() || leaderId == 0) {
             return false;
         }
@@ -494,23 +494,23 @@ final class Raft {
      * What to make of a replica that the membership in force does not have. One that a committed membership has left behind is told so. One that came while
      * this replica was away may need its vote, and may lead already: it is heard once no other leader is in office here.
      */
-    private boolean isHeard(Message message) {
+    private boolean acceptsNonMember(Message message) {
         if (log.memberships().isRemoved(message.from(), log.commit())) {
-            tellRemoved(message.from());
+            sendRemovalNotice(message.from());
             return false;
         }
-        return message.from() == leaderId || !isLeaderSettled();
+        return message.from() == leaderId || !hasRecentLeader();
     }
 
-    void onLateCall(long from, long now) {
+    void notifyIfRemoved(long from, long now) {
         nowNs = now;
         if (log.memberships().isRemoved(from, log.commit())) {
-            tellRemoved(from);
+            sendRemovalNotice(from);
         }
     }
 
     /** Tells a replica that it was removed; later, if the term cannot be told yet. */
-    void tellRemoved(long replicaId) {
+    void sendRemovalNotice(long replicaId) {
         if (durability.isHardStateDurable()) {
             long index = log.memberships().committedIndex(log.commit());
             outbox().send(new Removed(groupId(), groupUid(), selfId(), replicaId, term, index));

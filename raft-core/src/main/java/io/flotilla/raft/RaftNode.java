@@ -49,9 +49,9 @@ public final class RaftNode {
     /**
      * A replica speaks to one that this one has followed on its host. Who asks so long after its time may have been removed itself, and has nobody left who would say so.
      */
-    public void onLateCall(long from, long nowNs) {
+    public void notifyIfRemoved(long from, long nowNs) {
         clearTaken();
-        raft.onLateCall(from, nowNs);
+        raft.notifyIfRemoved(from, nowNs);
     }
 
     /**
@@ -376,7 +376,7 @@ public final class RaftNode {
     }
 
     /** Tells what is held here for others, for the store or for the state machine: nothing of it outlives its reason. */
-    public void tell(Backlog backlog) {
+    public void reportGauges(GaugeSink backlog) {
         backlog.add("promises_held", raft.outbox().held());
         backlog.add("log_bytes", raft.log().memory().neededBytes());
         raft.role().tell(backlog);

@@ -90,7 +90,7 @@ final class Replicas {
     }
 
     /** True if the member at {@code position} counts in decisions, in either configuration. */
-    boolean decides(int position) {
+    boolean isVoter(int position) {
         return contains(incoming, position) || contains(outgoing, position);
     }
 

@@ -19,9 +19,9 @@ final class Replication {
     private final Raft raft;
     private final RaftLog log;
     /** Learners with ids above this one are not spoken to. */
-    private long welcomeTo;
+    private long maxCommittedReplicaId;
     /** The end of the log when the last heartbeats left: who has this much is current. */
-    private long mark = Long.MAX_VALUE;
+    private long lastIndexAtHeartbeat = Long.MAX_VALUE;
 
     private long markNs;
     /** The membership in force; what follows is by position in it. */
@@ -45,7 +45,7 @@ final class Replication {
         markNs = raft.nowNs();
         replicas = raft.replicas();
         track();
-        welcome();
+        updateCommittedMembers();
     }
 
     /** Another membership is in force: who stays keeps its progress, who is new begins at the end of the log, who left is forgotten. */
@@ -74,14 +74,14 @@ final class Replication {
     }
 
     /** Learners whose entry is committed are spoken to from now on: until then their ids may go to others. */
-    void welcome() {
+    void updateCommittedMembers() {
         MembershipLog memberships = log.memberships();
-        welcomeTo = memberships.committed(log.commit()).membership().highestReplicaId();
+        maxCommittedReplicaId = memberships.committed(log.commit()).membership().highestReplicaId();
     }
 
     /** True if the member at {@code position} may be told anything. */
-    private boolean isWelcome(int position) {
-        return replicas.idAt(position) <= welcomeTo || replicas.decides(position);
+    private boolean mayContact(int position) {
+        return replicas.idAt(position) <= maxCommittedReplicaId || replicas.isVoter(position);
     }
 
     private void track() {
@@ -120,13 +120,13 @@ final class Replication {
         if (progress == null) {
             return null;
         }
-        progress.heard(raft.nowNs());
+        progress.markActive(raft.nowNs());
         active[position] = true;
         return progress;
     }
 
     private void moveMark() {
-        mark = log.lastIndex();
+        lastIndexAtHeartbeat = log.lastIndex();
         markNs = raft.nowNs();
     }
 
@@ -135,8 +135,8 @@ final class Replication {
         if (raft.nowNs() - markNs > raft.config().electionTimeoutNs() / 2) {
             moveMark(); // supporting members get no heartbeats
         }
-        if (progress.match() >= mark) {
-            progress.current(raft.nowNs());
+        if (progress.match() >= lastIndexAtHeartbeat) {
+            progress.markCaughtUp(raft.nowNs());
         }
     }
 
@@ -172,7 +172,7 @@ final class Replication {
         forgetAnswers();
         for (Progress progress : progresses) {
             if (progress != null) {
-                progress.skip(suspendedNs, raft.nowNs());
+                progress.shiftTimers(suspendedNs, raft.nowNs());
             }
         }
     }
@@ -213,7 +213,7 @@ final class Replication {
             Progress progress = progresses[i];
             boolean able = progress != null
                     && !progress.isRestoring()
-                    && replicas.decides(i)
+                    && replicas.isVoter(i)
                     && raft.membership().voters().containsKey(progress.id())
                     && progress.wasHeardSince(heardSinceNs, log.lastIndex());
             if (able && (best == null || progress.match() > best.match())) {
@@ -224,7 +224,7 @@ final class Replication {
     }
 
     /** Tells every other member that all have the log up to {@code index}. */
-    void tellMatch(long index) {
+    void sendMinMatchIndex(long index) {
         for (Progress progress : progresses) {
             if (progress != null) {
                 raft.outbox()
@@ -269,7 +269,7 @@ final class Replication {
     }
 
     /** Tells what is under way to members that were heard lately; those that are silent keep what their windows hold. */
-    void tell(Backlog backlog) {
+    void tell(GaugeSink backlog) {
         for (Progress progress : progresses) {
             if (progress != null
                     && raft.nowNs() - progress.heardAtNs() < raft.config().electionTimeoutNs()) {
@@ -284,7 +284,7 @@ final class Replication {
         moveMark();
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
-            if (progress != null && isWelcome(i) && (toAll || progress.needsRounds())) {
+            if (progress != null && mayContact(i) && (toAll || progress.needsRounds())) {
                 progress.beginRound();
                 if (progress.match() == 0) {
                     invite(progress.id());
@@ -316,7 +316,7 @@ final class Replication {
     void askVoters(long readSequence, boolean[] chosen) {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
-            if (progress != null && replicas.decides(i) && (chosen.length == 0 || chosen[i])) {
+            if (progress != null && replicas.isVoter(i) && (chosen.length == 0 || chosen[i])) {
                 heartbeat(progress, readSequence);
             }
         }
@@ -339,7 +339,7 @@ final class Replication {
             }
             Progress progress = progresses[i];
             members[i] |= progress != null
-                    && replicas.decides(i)
+                    && replicas.isVoter(i)
                     && progress.id() != without
                     && progress.readAnswered() >= readSequence;
         }
@@ -370,7 +370,7 @@ final class Replication {
     }
 
     /** Speaks to the members that do not know the commit index. */
-    void tellCommit(long readSequence) {
+    void sendCommitIndex(long readSequence) {
         for (Progress progress : progresses) {
             if (progress != null && progress.sentCommit() < commitFor(progress)) {
                 heartbeat(progress, readSequence);
@@ -458,7 +458,7 @@ final class Replication {
     void send() {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
-            if (progress != null && isWelcome(i)) {
+            if (progress != null && mayContact(i)) {
                 send(progress);
             }
         }

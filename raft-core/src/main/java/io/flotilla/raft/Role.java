@@ -46,7 +46,7 @@ abstract class Role {
     abstract void onRead(long readId, int callers);
 
     /** Tells what is held for others; what all roles hold is told elsewhere. */
-    void tell(Backlog backlog) {}
+    void tell(GaugeSink backlog) {}
 
     void onReplicateAck(ReplicateAck message) {
         raft.ignore(message, "not the leader");

@@ -11,10 +11,10 @@ public enum RoleKind {
     LEARNER,
     WITNESS;
 
-    private final String words = name().toLowerCase(Locale.ROOT);
+    private final String describe = name().toLowerCase(Locale.ROOT);
 
     /** The name in lower case, as operators see it. */
-    public String words() {
-        return words;
+    public String describe() {
+        return describe;
     }
 }

@@ -38,7 +38,7 @@ public final class Suspension {
             if (progress == null) {
                 present[i] = true;
             } else if (isDown.test(progress.id()) || isUnresponsive(progress, nowNs)) {
-                if (progress.match() == 0 && !replicas.decides(i)) {
+                if (progress.match() == 0 && !replicas.isVoter(i)) {
                     return null; // a new learner exists only once it has received an invitation
                 }
             } else if (progress.state() == Progress.State.REPLICATE

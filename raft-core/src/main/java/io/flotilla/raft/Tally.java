@@ -28,7 +28,7 @@ final class Tally {
     String silent() {
         StringBuilder silent = new StringBuilder();
         for (int i = 0; i < votes.length; i++) {
-            if (votes[i] == Vote.UNKNOWN && replicas.decides(i)) {
+            if (votes[i] == Vote.UNKNOWN && replicas.isVoter(i)) {
                 silent.append(silent.isEmpty() ? "" : ", ").append(replicas.idAt(i));
             }
         }

@@ -38,7 +38,7 @@ final class KeptLog {
      * @param matchedByAll every member has the log up to here
      * @param snapshotsAreSent members that lack what is forgotten can be sent a snapshot; if not, nothing goes before all have it
      */
-    long forgettable(long covered, long matchedByAll, boolean snapshotsAreSent) {
+    long compactionIndex(long covered, long matchedByAll, boolean snapshotsAreSent) {
         boolean isFull = snapshotsAreSent && marks != null && parts >= PARTS;
         long beyondBound = isFull && marks != null ? marks[(int) (parts % PARTS)] : 0;
         return Math.min(covered, Math.max(matchedByAll, beyondBound));

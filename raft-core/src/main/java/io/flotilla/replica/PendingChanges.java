@@ -109,7 +109,8 @@ final class PendingChanges {
         calls.removeIf(call -> call.change != null && call.change.onRemoved());
         if (!replica.handle().isDestroyed()) {
             // These had no effect, so a call from another host can be routed to the next leader.
-            takeUnstarted().forEach(request -> services.fail(request, new FlotillaException.NoLeader(request.groupId())));
+            takeUnstarted()
+                    .forEach(request -> services.fail(request, new FlotillaException.NoLeader(request.groupId())));
         }
     }
 

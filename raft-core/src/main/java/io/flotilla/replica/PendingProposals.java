@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingProposals {
     /** What waits needs so many times what a proposal takes: for its place in the log, for itself, and for the way of its answer to another host. */
-    private static final int TIMES_FOR_WHAT_WAITS = 3;
+    private static final int SHEDDING_LATENCY_FACTOR = 3;
 
     /** Waiting for a block; in order of arrival. */
     private final ArrayDeque<Proposal> waiting = new ArrayDeque<>(2);
@@ -116,7 +116,7 @@ final class PendingProposals {
     void expire(long nowNs, long protocolNowNs, List<Proposal> neverAppended, List<Proposal> appendedLate) {
         long expectedNs = expectedNs(protocolNowNs);
         doneAtNs = nowNs + expectedNs;
-        long hopelessUntilNs = nowNs + TIMES_FOR_WHAT_WAITS * expectedNs;
+        long hopelessUntilNs = nowNs + SHEDDING_LATENCY_FACTOR * expectedNs;
         if (!waiting.isEmpty()) {
             waiting.removeIf(proposal -> {
                 boolean late = proposal.deadlineNs() - hopelessUntilNs <= 0;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * One replica at run time: what arrives goes to the protocol ({@link RaftNode}); what its {@link Update} asks becomes messages, writes, apply work and
  * answers. Owned by the step worker of its group; every method but the accessors of its handle is called there.
  *
- * <p>Within a turn: {@code on…} and requests first, then {@link #act} once, which submits what callers want and carries out the update. Who waits for
+ * <p>Within a turn: {@code on…} and requests first, then {@link #process} once, which submits what callers want and carries out the update. Who waits for
  * what is in {@link PendingRequests}, what the state machine gets in {@link ApplyFeed}, what other threads see in {@link ReplicaHandle}.
  */
 public final class Replica extends Scheduled {
@@ -49,12 +49,12 @@ public final class Replica extends Scheduled {
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
     /** Its state machine is made anew meanwhile: it votes and takes entries, and does nothing else. */
-    private boolean recovering;
+    private boolean installing;
     /** What an operator has to know before anything else; null for nothing. */
     private @Nullable String note;
 
     /** When the present turn ends, or the last one did. */
-    private long turnNs;
+    private long iterationNs;
 
     private boolean touched;
     private boolean retired;
@@ -109,15 +109,15 @@ public final class Replica extends Scheduled {
     }
 
     /** From its first turn on it only votes and takes entries, because its state machine recovers apart from it. */
-    public void takeCareOnly(String why) {
-        recovering = true;
+    public void enterInstallingState(String why) {
+        installing = true;
         note = why;
         feed.hold(true);
     }
 
     /** True for one that only votes and takes entries. */
-    public boolean isRecovering() {
-        return recovering;
+    public boolean isInstalling() {
+        return installing;
     }
 
     /** Says what an operator has to know before anything else; null for nothing any more. */
@@ -179,13 +179,13 @@ public final class Replica extends Scheduled {
 
     /** A message for a replica that was on this host before this one. */
     public void onMessageForFormer(Message message, long nowNs) {
-        raft.onLateCall(message.from(), nowNs);
+        raft.notifyIfRemoved(message.from(), nowNs);
     }
 
     /** The host of another replica, which hears nobody, asks whether that was removed. */
     public void onOrphan(long replicaId, String fromHost, long nowNs) {
         if (fromHost.equals(hostOf(replicaId, fromHost))) {
-            raft.onLateCall(replicaId, nowNs);
+            raft.notifyIfRemoved(replicaId, nowNs);
         }
     }
 
@@ -260,12 +260,12 @@ public final class Replica extends Scheduled {
     }
 
     /** A save has ended, well or not. @return true if its file is to be put on record */
-    public boolean onSaved(SaveTask task, long nowNs) {
+    public boolean onSaved(SnapshotTask task, long nowNs) {
         return snapshots.onSaved(task, nowNs);
     }
 
     /** What was saved is durable and on record: the log may forget it. */
-    public void onRecorded(SaveTask task, SnapshotRecord record) {
+    public void onRecorded(SnapshotTask task, SnapshotRecord record) {
         snapshots.onRecorded(task, record);
     }
 
@@ -281,15 +281,15 @@ public final class Replica extends Scheduled {
     // ---- the turn ---------------------------------------------------------------------------------------------------
 
     /** Ends the turn of this replica: submits what callers want, carries out the update, feeds the state machine, publishes. */
-    public void act(long nowNs) {
+    public void process(long nowNs) {
         touched = false;
-        turnNs = nowNs;
+        iterationNs = nowNs;
         quiet = quiet && raft.isQuiet();
         if (failure != null) {
             return;
         }
-        if (!recovering) {
-            snapshots.act(nowNs);
+        if (!installing) {
+            snapshots.process(nowNs);
         }
         // What became committed is applied first: completed callers propose again, and that goes out in this turn.
         drain();
@@ -304,14 +304,14 @@ public final class Replica extends Scheduled {
         while (failure == null) {
             boolean fed = feed.feed(raft.applyTo());
             if (raft.hasUpdate()) {
-                carryOut(raft.update());
+                handleUpdate(raft.update());
             } else if (!fed) {
                 return;
             }
         }
     }
 
-    private void carryOut(Update update) {
+    private void handleUpdate(Update update) {
         if (update.leadershipChanged) {
             onLeadership(raft.isTransferring() || (update.transfer != null && update.transfer.success()));
         }
@@ -329,7 +329,7 @@ public final class Replica extends Scheduled {
                                 0, key.groupId(), groupUid, 0, invite.from(), invite.to(), invite.store()));
             } else if (!host.isEmpty()
                     && !(message instanceof Message.Invite && !raft.membership().contains(message.to()))) {
-                services.send(host, recovering ? flagged(message, host) : message);
+                services.send(host, installing ? flagged(message, host) : message);
             }
         }
         if (update.write != null) {
@@ -340,7 +340,7 @@ public final class Replica extends Scheduled {
         }
         requests().onUpdate(update);
         for (int i = 0; i < update.snapshotsWanted.size(); i++) {
-            offers().offer(update.snapshotsWanted.get(i), turnNs);
+            offers().offer(update.snapshotsWanted.get(i), iterationNs);
         }
         if (update.snapshotOffer != null) {
             services.fetch(this, update.snapshotOffer, hostOf(update.snapshotOffer.from()));
@@ -355,7 +355,7 @@ public final class Replica extends Scheduled {
             requests().onRemoved();
             // Published first: callers whose requests fail here retry elsewhere only if they see the removal.
             handle.publishRemoval();
-            takeOut("removed from its group", null);
+            disable("removed from its group", null);
             services.onRemoved(this);
         } else if (raft.isDestroyed()) {
             destroy();
@@ -373,7 +373,7 @@ public final class Replica extends Scheduled {
     public void destroy() {
         if (!handle.isRemoved()) {
             failPending(new FlotillaException.GroupDestroyed(Outcome.UNKNOWN, key.groupId()));
-            takeOut("its group was destroyed", null);
+            disable("its group was destroyed", null);
             handle.publishDestruction();
             services.onRemoved(this);
         }
@@ -406,7 +406,7 @@ public final class Replica extends Scheduled {
         }
         lastRole = role;
         publish();
-        publishStatus(turnNs);
+        publishStatus(iterationNs);
         services.onLeadership(this);
     }
 
@@ -464,14 +464,14 @@ public final class Replica extends Scheduled {
      */
     public void fail(String reason, @Nullable Throwable cause) {
         if (failure == null) {
-            takeOut(reason, cause);
+            disable(reason, cause);
             handle.publishQuarantine(reason);
             services.onFailure(key, reason, cause);
         }
     }
 
     /** This replica takes part no more in this run, for a reason that is not its own. */
-    public void takeOut(String reason, @Nullable Throwable cause) {
+    public void disable(String reason, @Nullable Throwable cause) {
         if (failure != null) {
             return;
         }
@@ -488,8 +488,8 @@ public final class Replica extends Scheduled {
     /** Refreshes the words an operator sees. */
     public void publishStatus(long nowNs) {
         if (failure == null) {
-            String active = handle.isWitness() ? "witness" : raft.role().words();
-            String role = recovering ? "installing" : active;
+            String active = handle.isWitness() ? "witness" : raft.role().describe();
+            String role = installing ? "installing" : active;
             String words = note;
             handle.publishRole(role, words != null ? words : raft.status(nowNs));
             handle.publishMatched(raft.matched());
@@ -535,10 +535,10 @@ public final class Replica extends Scheduled {
     /** Whether everything is applied, synced and compacted, and no caller waits, so that no timer is needed. */
     public boolean isIdle() {
         return failure == null
-                && !recovering
+                && !installing
                 && callers().isEmpty()
                 && feed.isIdle(raft.lastIndex())
-                && snapshots.isIdle(turnNs)
+                && snapshots.isIdle(iterationNs)
                 && compactable() < raft.firstIndex();
     }
 
@@ -560,7 +560,7 @@ public final class Replica extends Scheduled {
     public long compactable() {
         SnapshotRecord newest = handle.snapshot();
         long covered = keepsOwnState() ? feed.syncedIndex() : newest == null ? 0 : newest.index();
-        return snapshots.forgettable(covered, services.snapshotsAreSent());
+        return snapshots.compactionIndex(covered, services.allPeersSupportSnapshotTransfer());
     }
 
     // ---- notes of the worker ----------------------------------------------------------------------------------------
@@ -583,13 +583,13 @@ public final class Replica extends Scheduled {
     }
 
     /** A leader's heartbeat has left: if it has nothing else to say, the next one is due at {@code untilNs} only. */
-    public void rest(long untilNs) {
+    public void deferHeartbeat(long untilNs) {
         quiet = raft.isQuiet();
         quietUntilNs = untilNs;
     }
 
     /** True if the common heartbeat at {@code nowNs} may pass over this leader. */
-    public boolean isResting(long nowNs, boolean evenIfBusy) {
+    public boolean isHeartbeatDeferred(long nowNs, boolean evenIfBusy) {
         return (quiet || evenIfBusy) && quietUntilNs > nowNs;
     }
 }

@@ -155,7 +155,7 @@ public final class ReplicaHandle {
     public FlotillaException lookupFailure(Throwable cause) {
         return machine.isClosed()
                 ? new FlotillaException.Unavailable(
-                        Outcome.NOT_APPLIED, key() + " the state machine is closed: " + words(), cause)
+                        Outcome.NOT_APPLIED, key() + " the state machine is closed: " + statusText(), cause)
                 : new FlotillaException.LookupFailed(cause);
     }
 
@@ -201,14 +201,14 @@ public final class ReplicaHandle {
                 commit,
                 machine.appliedIndex(),
                 first,
-                words(),
+                statusText(),
                 matched.toMap());
     }
 
     /** How it stands, in words; that its state machine hangs before anything else. */
-    public String words() {
+    public String statusText() {
         String hangs = stuck;
-        return hangs != null ? hangs : status.words();
+        return hangs != null ? hangs : status.text();
     }
 
     /** True while its state machine does not return. */
@@ -279,7 +279,7 @@ public final class ReplicaHandle {
     /** What the replica is now, and how it stands in words. By the step worker alone. */
     public void publishRole(String role, String words) {
         ReplicaStatus now = status;
-        if (!now.words().equals(words) || !now.role().equals(role)) {
+        if (!now.text().equals(words) || !now.role().equals(role)) {
             removed = role.equals(ReplicaStatus.REMOVED);
             status = now.withRole(role, words);
             changed();

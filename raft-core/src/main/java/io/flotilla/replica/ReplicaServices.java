@@ -39,10 +39,10 @@ public interface ReplicaServices {
     void apply(ApplyTask task);
 
     /** True if a snapshot thread is free, which {@link #save} then takes; if not, the replica acts again when one may be. */
-    boolean hasRoomToSave(Replica replica);
+    boolean tryReserveSnapshotThread(Replica replica);
 
     /** Saves a machine on a snapshot thread; answered by {@link Replica#onCaptured}, {@link Replica#onSaved} and {@link Replica#onRecorded}. */
-    void save(SaveTask task);
+    void save(SnapshotTask task);
 
     /** Where snapshots are kept. */
     SnapshotStorage snapshotStorage();
@@ -91,7 +91,7 @@ public interface ReplicaServices {
     void send(String host, HostRequest request);
 
     /** True if that host has just been sent a whole snapshot. */
-    boolean isTakingOver(Replica replica, String toHost);
+    boolean isInstallingSnapshot(Replica replica, String toHost);
 
     /** True if that host may be offered a snapshot now; if not, it waits in line, and the replica asks again when it names the member again. */
     boolean mayOfferSnapshot(Replica replica, String toHost);
@@ -104,7 +104,7 @@ public interface ReplicaServices {
     void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost);
 
     /** True if every host that was met can be sent snapshots: older releases need all that they lack from logs. */
-    boolean snapshotsAreSent();
+    boolean allPeersSupportSnapshotTransfer();
 
     /** Leader, term or role changed. */
     void onLeadership(Replica replica);

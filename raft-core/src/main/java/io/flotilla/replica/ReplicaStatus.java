@@ -12,15 +12,15 @@ import java.util.List;
  * @param membershipIndex log index of the entry that made it
  * @param leader who leads, as this replica knows it
  * @param role in lower case; what else it can be is said in {@link io.flotilla.GroupInfo}
- * @param words why it is not moving; "ok" when it is
+ * @param text why it is not moving; "ok" when it is
  */
-public record ReplicaStatus(Membership membership, long membershipIndex, LeaderInfo leader, String role, String words) {
+public record ReplicaStatus(Membership membership, long membershipIndex, LeaderInfo leader, String role, String text) {
     static final String FAILED = "failed";
     static final String QUARANTINED = "quarantined";
     static final String REMOVED = "removed";
 
     /** Roles in which it answers nobody. */
-    private static final List<String> APART = List.of("waiting", "installing", FAILED, QUARANTINED, REMOVED);
+    private static final List<String> INACTIVE_ROLES = List.of("waiting", "installing", FAILED, QUARANTINED, REMOVED);
 
     /** True if it can serve: it takes part and knows a leader. */
     public boolean isReady() {
@@ -29,7 +29,7 @@ public record ReplicaStatus(Membership membership, long membershipIndex, LeaderI
 
     /** Whether the replica has started, has a usable state machine and is not disabled. */
     public boolean isActive() {
-        return !APART.contains(role);
+        return !INACTIVE_ROLES.contains(role);
     }
 
     /** True if it takes no part for a fault of its own or of its host. */
@@ -43,11 +43,11 @@ public record ReplicaStatus(Membership membership, long membershipIndex, LeaderI
     }
 
     ReplicaStatus withMembership(Membership inForce, long index) {
-        return new ReplicaStatus(inForce, index, leader, role, words);
+        return new ReplicaStatus(inForce, index, leader, role, text);
     }
 
     ReplicaStatus withLeader(LeaderInfo nowLeads) {
-        return new ReplicaStatus(membership, membershipIndex, nowLeads, role, words);
+        return new ReplicaStatus(membership, membershipIndex, nowLeads, role, text);
     }
 
     ReplicaStatus withRole(String nowRole, String nowWords) {

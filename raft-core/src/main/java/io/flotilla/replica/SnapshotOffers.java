@@ -59,7 +59,7 @@ final class SnapshotOffers {
      */
     void offer(long member, long nowNs) {
         String host = replica.hostOf(member);
-        if (host.isEmpty() || services.isTakingOver(replica, host)) {
+        if (host.isEmpty() || services.isInstallingSnapshot(replica, host)) {
             return;
         }
         if (raft.membership().isWitness(member)) {

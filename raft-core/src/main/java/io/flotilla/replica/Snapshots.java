@@ -63,7 +63,7 @@ final class Snapshots {
     /** Who waits for the next one: the one under way may lack what they have seen applied. */
     private final List<SnapshotRequest> callers = new ArrayList<>(0);
 
-    private @Nullable SaveTask underWay;
+    private @Nullable SnapshotTask underWay;
     /** A thread works at it. */
     private boolean saving;
     /** Bytes of log that the newest holds, of those applied in this run. */
@@ -206,7 +206,7 @@ final class Snapshots {
     }
 
     /** Does what is due in an iteration of the replica. The log of an in-memory state machine is compacted at once. */
-    void act(long nowNs) {
+    void process(long nowNs) {
         endServing(nowNs);
         SnapshotRecord newest = handle.snapshot();
         if (automatic && newest != null && newest.index() >= raft.firstIndex()) {
@@ -241,7 +241,7 @@ final class Snapshots {
         }
         MembershipEntry membership = index == 0 ? null : raft.membershipAt(index);
         ReplicaMachine machine = handle.machine();
-        if (membership == null || machine.isStopping() || !services.hasRoomToSave(replica)) {
+        if (membership == null || machine.isStopping() || !services.tryReserveSnapshotThread(replica)) {
             return;
         }
         SnapshotHeader header = new SnapshotHeader(
@@ -253,7 +253,7 @@ final class Snapshots {
                 machine.kind().code(),
                 membership,
                 machine.encodeSessions());
-        SaveTask task = new SaveTask(
+        SnapshotTask task = new SnapshotTask(
                 replica, header, services.snapshotStorage(), feed.appliedBytes(), new ArrayList<>(callers));
         callers.clear();
         wanted = false;
@@ -295,7 +295,7 @@ final class Snapshots {
     }
 
     /** The thread is done. @return true if there is a file to be put on record */
-    boolean onSaved(SaveTask task, long nowNs) {
+    boolean onSaved(SnapshotTask task, long nowNs) {
         saving = false;
         feed.hold(false);
         Throwable failure = task.failure();
@@ -311,7 +311,7 @@ final class Snapshots {
         return false;
     }
 
-    private void onFailed(SaveTask task, Throwable failure, long nowNs) {
+    private void onFailed(SnapshotTask task, Throwable failure, long nowNs) {
         if (!(failure instanceof SnapshotStorageException
                 || failure instanceof SnapshotAbortedException
                 || failure instanceof StorageFullException)) {
@@ -332,7 +332,7 @@ final class Snapshots {
     }
 
     /** The file is on record. */
-    void onRecorded(SaveTask task, SnapshotRecord record) {
+    void onRecorded(SnapshotTask task, SnapshotRecord record) {
         underWay = null;
         failures = 0;
         handle.publishSnapshotFailure(null);
@@ -347,9 +347,9 @@ final class Snapshots {
      *
      * @param covered up to here this replica itself needs nothing
      */
-    long forgettable(long covered, boolean snapshotsAreSent) {
+    long compactionIndex(long covered, boolean snapshotsAreSent) {
         SnapshotRecord fetched = served;
-        long forgettable = kept.forgettable(covered, raft.matchedByAll(), snapshotsAreSent);
+        long forgettable = kept.compactionIndex(covered, raft.matchedByAll(), snapshotsAreSent);
         return fetched == null ? forgettable : Math.min(forgettable, fetched.index());
     }
 }

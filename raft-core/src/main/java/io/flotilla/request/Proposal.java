@@ -1,7 +1,7 @@
 package io.flotilla.request;
 
-import io.flotilla.Routing;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.model.EntryKind;
 
 /** A command for a group's log. It is the only object that the leader's host allocates for each proposal. */

@@ -190,7 +190,7 @@ public final class ChaosRun {
         } else if (dice < 30) {
             node.step(new LocalInput.Transfer(1 + random.nextInt(nodes.length + 1)));
         } else if (dice < 32) {
-            node.step(new LocalInput.Resign());
+            node.step(new LocalInput.StepDown());
         } else if (dice < 40) {
             node.step(new LocalInput.Campaign());
         } else if (dice < 60) {

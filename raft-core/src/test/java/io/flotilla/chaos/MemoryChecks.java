@@ -27,7 +27,7 @@ final class MemoryChecks implements Checks {
 
     private void measure(ProtocolNode node) {
         bytes = 0;
-        node.raft().tell((what, amount) -> {
+        node.raft().reportGauges((what, amount) -> {
             if (what.equals("log_bytes")) {
                 bytes += amount;
             }

@@ -39,7 +39,7 @@ final class TransferChecks implements Checks {
 
     @Override
     public void onTaken(ProtocolNode node, Object input) {
-        if (input instanceof LocalInput.Resign) {
+        if (input instanceof LocalInput.StepDown) {
             Checks.expect(node.raft().role() != RoleKind.LEADER, node, "leads although it was to resign", input);
         }
         if (input instanceof TimeoutNow order && order.term() == view(node).termBefore) {

@@ -233,11 +233,11 @@ class DecoderTest {
         writer.add(new HostMessage.Pinned(-1));
         writer.add(new HostMessage.Liveness(Long.MAX_VALUE));
         writer.add(new HostMessage.StoreAt(new StorePoint(1, 2, -3, 4)));
-        writer.add(new HostMessage.OtherGroup(7, 8, false, true, voters("a", "b")));
-        writer.add(new HostMessage.Orphan(7, 8, 9));
-        writer.add(new HostMessage.GroupWanted(7));
-        writer.add(new HostMessage.GroupAt(7, 8, "host-é"));
-        writer.add(new HostMessage.GroupAt(7, 0, ""));
+        writer.add(new HostMessage.BootstrapConflict(7, 8, false, true, voters("a", "b")));
+        writer.add(new HostMessage.RemovalQuery(7, 8, 9));
+        writer.add(new HostMessage.LeaderLookup(7));
+        writer.add(new HostMessage.LeaderLookupResponse(7, 8, "host-é"));
+        writer.add(new HostMessage.LeaderLookupResponse(7, 0, ""));
         byte[] frame = Frames.finish(writer);
         List<HostMessage> read = new ArrayList<>();
         assertThat(HostCodec.decode(new UnsafeBuffer(frame), 0, frame.length, read::add))
@@ -247,11 +247,11 @@ class DecoderTest {
                         new HostMessage.Pinned(-1),
                         new HostMessage.Liveness(Long.MAX_VALUE),
                         new HostMessage.StoreAt(new StorePoint(1, 2, -3, 4)),
-                        new HostMessage.OtherGroup(7, 8, false, true, voters("a", "b")),
-                        new HostMessage.Orphan(7, 8, 9),
-                        new HostMessage.GroupWanted(7),
-                        new HostMessage.GroupAt(7, 8, "host-é"),
-                        new HostMessage.GroupAt(7, 0, ""));
+                        new HostMessage.BootstrapConflict(7, 8, false, true, voters("a", "b")),
+                        new HostMessage.RemovalQuery(7, 8, 9),
+                        new HostMessage.LeaderLookup(7),
+                        new HostMessage.LeaderLookupResponse(7, 8, "host-é"),
+                        new HostMessage.LeaderLookupResponse(7, 0, ""));
     }
 
     @Test

@@ -312,7 +312,8 @@ class FeatureFormatsTest {
     }
 
     private static Format call(String name, GroupCall<?> call, int tailBytes) {
-        return new Format("call " + name, call, () -> GroupCallCodec.encode(call), FeatureFormatsTest::decodeCall, tailBytes);
+        return new Format(
+                "call " + name, call, () -> GroupCallCodec.encode(call), FeatureFormatsTest::decodeCall, tailBytes);
     }
 
     private static GroupCall<?> decodeCall(byte[] bytes) throws BadFrameException {
@@ -350,6 +351,9 @@ class FeatureFormatsTest {
             List<HostRequest> decoded = new ArrayList<>();
             UnsafeBuffer frame = frameOf(bytes);
             RequestCodec.decodeRequests(frame, 0, frame.capacity(), decoded::add);
+            if (decoded.get(0) instanceof HostRequest.Malformed call) {
+                throw new BadFrameException(call.problem()); // refused, although the connection stays open
+            }
             return decoded.get(0);
         };
         return new Format(

@@ -110,14 +110,14 @@ class GoldenBytesTest {
         writer.add(new HostMessage.StoreAt(new StorePoint(3, 6, 7, 8)));
         all.put("host message StoreAt", Frames.finish(writer));
         writer.begin(FrameType.HOST);
-        writer.add(new HostMessage.OtherGroup(GROUP, UID, true, false, membership()));
+        writer.add(new HostMessage.BootstrapConflict(GROUP, UID, true, false, membership()));
         all.put("host message OtherGroup", Frames.finish(writer));
         writer.begin(FrameType.HOST);
-        writer.add(new HostMessage.Orphan(GROUP, UID, 3));
+        writer.add(new HostMessage.RemovalQuery(GROUP, UID, 3));
         all.put("host message Orphan", Frames.finish(writer));
         writer.begin(FrameType.HOST);
-        writer.add(new HostMessage.GroupWanted(GROUP));
-        writer.add(new HostMessage.GroupAt(GROUP, UID, "host-a"));
+        writer.add(new HostMessage.LeaderLookup(GROUP));
+        writer.add(new HostMessage.LeaderLookupResponse(GROUP, UID, "host-a"));
         all.put("host messages GroupWanted, GroupAt", Frames.finish(writer));
         writer.begin(FrameType.REQUEST);
         writer.add(new HostRequest.Reconfigure(
@@ -128,14 +128,14 @@ class GoldenBytesTest {
                 new TreeMap<>(Map.of("host-a", MemberSpec.voter("a:1"), "host-b", MemberSpec.learner("")))));
         all.put("request Reconfigure", Frames.finish(writer));
         writer.begin(FrameType.REQUEST);
-        writer.add(new HostRequest.SnapshotPart(1, GROUP, UID, 1000, 2, 3, 4, 5));
+        writer.add(new HostRequest.SnapshotChunk(1, GROUP, UID, 1000, 2, 3, 4, 5));
         all.put("request SnapshotPart", Frames.finish(writer));
         writer.begin(FrameType.REQUEST);
         writer.add(new HostRequest.SnapshotWanted(0, GROUP, UID, 0, 2));
         writer.add(new HostRequest.SnapshotHeld(0, GROUP, UID, 0, 2, "host-b", 3, 4, 5, 6));
         all.put("requests for a snapshot of another member", Frames.finish(writer));
         writer.begin(FrameType.RESPONSE);
-        writer.add(new HostResponse.SnapshotPartOk(1, new byte[] {2, 3}));
+        writer.add(new HostResponse.SnapshotChunkOk(1, new byte[] {2, 3}));
         all.put("response SnapshotPart", Frames.finish(writer));
         putRecords(all);
         return all;

@@ -105,7 +105,7 @@ class InboundDispatcherRaceTest {
         byte[] hello = HandshakeCodec.encode(
                 new Handshake(1, 1, "sim", "h2", 5, 1, Lane.MESSAGES, Limits.MAX_FRAME_BYTES, 0, "h1"));
         String from = transport.listener().accept(new UnsafeBuffer(hello), 0, hello.length, null, null);
-        await().atMost(Duration.ofSeconds(30)).until(() -> engine.pins().isPinned("h2"));
+        await().atMost(Duration.ofSeconds(30)).until(() -> engine.incarnations().isPinned("h2"));
         List<Thread> senders = new ArrayList<>();
         List<Throwable> failures = new ArrayList<>();
         for (int t = 0; t < THREADS; t++) {
@@ -125,7 +125,7 @@ class InboundDispatcherRaceTest {
                 .until(() -> transport.byRequest.size()
                                 + REQUESTS_PER_FRAME * engine.counters().getOrDefault("frames_dropped_inbound", 0L)
                         >= total);
-        await().atMost(Duration.ofSeconds(30)).until(() -> engine.underWay().isEmpty());
+        await().atMost(Duration.ofSeconds(30)).until(() -> engine.gauges().isEmpty());
         assertThat(transport.byRequest.values()).allMatch(count -> count.get() == 1);
         assertThat(transport.byRequest).hasSizeGreaterThan(1_000);
         assertThat(engine.close(CompletableFuture.completedFuture(null), List.of()))

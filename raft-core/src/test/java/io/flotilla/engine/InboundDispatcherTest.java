@@ -163,7 +163,7 @@ class InboundDispatcherTest {
         transport.listener().onFrame("h2", new UnsafeBuffer(request), 0, request.length);
         assertThat(engine.counters()).containsEntry("frames_dropped_inbound", 2L);
         runAll();
-        assertThat(engine.pins().isPinned("h2")).isTrue();
+        assertThat(engine.incarnations().isPinned("h2")).isTrue();
         transport.listener().onFrame("h2", new UnsafeBuffer(frame), 0, frame.length);
         assertThat(engine.counters()).containsEntry("frames_dropped_inbound", 2L);
     }

@@ -1,10 +1,13 @@
 package io.flotilla.engine;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.HostResponse;
 import io.flotilla.engine.routing.ForwardedFailure;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.model.EntryKind;
@@ -16,9 +19,6 @@ import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.testkit.CapturedTransport;
 import java.util.concurrent.CompletableFuture;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.flotilla.codec.HostResponse;
 import org.junit.jupiter.api.Test;
 
 /** Forwarded requests on one step worker: each ends once, and gives back its memory permit. */
@@ -52,7 +52,7 @@ class RequestRouterTest {
     }
 
     private void pollAfter(long elapsedNs) {
-        parts.timers.beginTurn(parts.timers.nowNs() + elapsedNs);
+        parts.timers.beginIteration(parts.timers.nowNs() + elapsedNs);
         router.poll();
     }
 

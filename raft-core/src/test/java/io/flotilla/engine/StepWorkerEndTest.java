@@ -117,7 +117,7 @@ class StepWorkerEndTest {
         ReadRequest request = new ReadRequest(7, "question", TimeUnit.HOURS.toNanos(1));
         CompletableFuture<@Nullable InitialState> stopped = new CompletableFuture<>();
         CompletableFuture<Boolean> offered = stopped.handle((nothing, cause) -> worker.offer(request));
-        worker.order(new Control.Stop(7, stopped));
+        worker.submit(new Control.Stop(7, stopped));
         worker.close(ActiveReplicas.stopped("this test"));
         assertThat(offered).isCompletedWithValue(true);
         assertThat(request).isCompletedExceptionally();
@@ -135,7 +135,7 @@ class StepWorkerEndTest {
                 } catch (Exception e) {
                     throw new IllegalStateException(e);
                 }
-                worker.order(new Control.Stop(7, stopped));
+                worker.submit(new Control.Stop(7, stopped));
             });
             orderer.start();
             begin.await();
@@ -152,9 +152,9 @@ class StepWorkerEndTest {
         CompletableFuture<@Nullable InitialState> stopped = new CompletableFuture<>();
         CompletableFuture<@Nullable Void> saved = new CompletableFuture<>();
         CompletableFuture<List<Long>> drained = new CompletableFuture<>();
-        worker.order(new Control.Stop(7, stopped));
-        worker.order(new Control.Save(new WriteBatch.RecordWrite("key", null), saved));
-        worker.order(new Control.Drain(1, drained));
+        worker.submit(new Control.Stop(7, stopped));
+        worker.submit(new Control.Save(new WriteBatch.RecordWrite("key", null), saved));
+        worker.submit(new Control.Drain(1, drained));
         assertThat(stopped).isCompletedExceptionally();
         assertThat(saved).isCompletedExceptionally();
         assertThat(drained).as("nothing is led any more").isCompleted();

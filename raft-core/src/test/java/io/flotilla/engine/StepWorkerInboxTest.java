@@ -29,7 +29,7 @@ class StepWorkerInboxTest {
     }
 
     private long waitingBytes() {
-        worker.periodicWork().lookAround();
+        worker.periodicWork().runHousekeeping();
         return worker.counters().load().published().getOrDefault(WAITING, 0L);
     }
 

@@ -1,6 +1,5 @@
 package io.flotilla.engine;
 
-import io.flotilla.spi.Transport;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.identity.AddressBook;
@@ -12,7 +11,7 @@ import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.HashThreads;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.model.MemoryBudget;
@@ -20,6 +19,7 @@ import io.flotilla.replica.Completions;
 import io.flotilla.replica.ProposalLimit;
 import io.flotilla.request.Measurements;
 import io.flotilla.spi.Clock;
+import io.flotilla.spi.Transport;
 import io.flotilla.testkit.CapturedTransport;
 import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.SeededRandom;
@@ -48,28 +48,28 @@ final class StillWorker {
                 Measurements.OFF);
         ApplyPool pool = new ApplyPool("apply", 1, Long.MAX_VALUE, clock);
         return new EngineContext(
-                        EngineConfig.DEFAULT,
-                        InternalLimits.PRODUCTION,
-                        clock,
-                        random,
-                        transport,
-                        writer,
-                        new LogReader(new InMemoryDisk().factory().open(Path.of("in-memory")), clock),
-                        pool,
-                        pool,
-                        new SaveThreads(1, clock),
-                        new HashThreads(clock),
-                        new SnapshotDisk().open(),
-                        new SnapshotTransfers(SnapshotLimits.DEFAULT, new SnapshotDisk().open(), clock),
-                        new Completions(Runnable::run),
-                        new StoreStall(1),
-                        new ProposalLimit(1 << 20, new MemoryBudget(1 << 20)),
-                        new PeerIncarnations("h1", 1),
-                        outbound -> {},
-                        host -> false,
-                        GroupEvents.NONE,
-                        new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>()),
-                        new DestroyedGroups(Map.of()),
-                        Measurements.OFF);
+                EngineConfig.DEFAULT,
+                InternalLimits.PRODUCTION,
+                clock,
+                random,
+                transport,
+                writer,
+                new LogReader(new InMemoryDisk().factory().open(Path.of("in-memory")), clock),
+                pool,
+                pool,
+                new SnapshotThreads(1, clock),
+                new HashThreads(clock),
+                new SnapshotDisk().open(),
+                new SnapshotTransfers(SnapshotLimits.DEFAULT, new SnapshotDisk().open(), clock),
+                new Completions(Runnable::run),
+                new StoreStall(1),
+                new ProposalLimit(1 << 20, new MemoryBudget(1 << 20)),
+                new PeerIncarnations("h1", 1),
+                outbound -> {},
+                host -> false,
+                GroupEvents.NONE,
+                new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>()),
+                new DestroyedGroups(Map.of()),
+                Measurements.OFF);
     }
 }

@@ -59,7 +59,7 @@ public final class ScriptedPeer implements TransportListener {
                 1,
                 Lane.MESSAGES,
                 Limits.MAX_FRAME_BYTES,
-                Handshake.MEMBERSHIP_CHANGES | Handshake.GUIDES,
+                Handshake.MEMBERSHIP_CHANGES | Handshake.LEADER_LOOKUP,
                 hostId));
     }
 

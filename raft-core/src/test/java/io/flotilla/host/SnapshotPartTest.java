@@ -6,7 +6,7 @@ import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.Handshake;
-import io.flotilla.codec.HostRequest.SnapshotPart;
+import io.flotilla.codec.HostRequest.SnapshotChunk;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.GroupConfig;
@@ -35,7 +35,7 @@ class SnapshotPartTest {
     private HostResponse ask(long source, long index, long checksum, long offset) throws Exception {
         FrameWriter writer = new FrameWriter();
         writer.begin(FrameType.REQUEST);
-        writer.add(new SnapshotPart(77, 1, UID, 1_000, source, index, checksum, offset));
+        writer.add(new SnapshotChunk(77, 1, UID, 1_000, source, index, checksum, offset));
         FrameParts parts = new FrameParts();
         writer.finish(parts);
         int before = ears.frames().size();
@@ -78,11 +78,11 @@ class SnapshotPartTest {
         late.await(() -> late.info(1).membership().learners().containsKey(4L));
         assertThat(ask(1, index, checksum, 0))
                 .isInstanceOfSatisfying(
-                        HostResponse.SnapshotPartOk.class,
+                        HostResponse.SnapshotChunkOk.class,
                         part -> assertThat(part.bytes()).hasSize((int) length));
         assertThat(ask(1, index, checksum, length - 1))
                 .isInstanceOfSatisfying(
-                        HostResponse.SnapshotPartOk.class,
+                        HostResponse.SnapshotChunkOk.class,
                         part -> assertThat(part.bytes()).hasSize(1));
         assertRefused(ask(2, index, checksum + 1, 0), "is not currently offering this snapshot");
         assertRefused(ask(1, index + 1, checksum, 0), "is not currently offering this snapshot");

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class BacklogTest {
     private static Map<String, Long> of(ProtocolNode node) {
         TreeMap<String, Long> sum = new TreeMap<>();
-        node.raft().tell((what, amount) -> sum.merge(what, amount, Long::sum));
+        node.raft().reportGauges((what, amount) -> sum.merge(what, amount, Long::sum));
         sum.values().removeIf(amount -> amount == 0);
         return sum;
     }

@@ -50,7 +50,7 @@ class ChangeRulesTest {
     void aLeaderChangesNothingBeforeItHasCommittedInItsTerm() {
         ProtocolNode leader = Solo.leader(3, 2, 1);
         change(leader, 1, 2);
-        leader.step(new LocalInput.StoresMet(stores(1, 2, 3)));
+        leader.step(new LocalInput.StoresKnown(stores(1, 2, 3)));
         assertThat(leader.raft().membership()).isEqualTo(THREE);
         leader.step(Solo.ack(2, 2, 2));
         change(leader, 1, 2);

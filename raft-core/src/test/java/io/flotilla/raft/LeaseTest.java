@@ -32,7 +32,7 @@ class LeaseTest {
     }
 
     private static void reelect(ProtocolNode node, long term) {
-        node.step(new LocalInput.Resign());
+        node.step(new LocalInput.StepDown());
         node.raft().observeClock(-10_000_000_000L);
         node.raft().observeClock(0);
         node.step(new LocalInput.Campaign());

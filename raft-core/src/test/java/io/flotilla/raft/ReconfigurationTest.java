@@ -98,7 +98,7 @@ class ReconfigurationTest {
         cluster.join(4);
         cluster.run(2 * SECOND);
         assertThat(leader.raft().membership().voters()).doesNotContainKey(4L);
-        leader.step(new LocalInput.StoresMet(stores(1, 2, 3, 4)));
+        leader.step(new LocalInput.StoresKnown(stores(1, 2, 3, 4)));
         cluster.run(2 * SECOND);
         assertThat(leader.raft().membership().voters()).containsKey(4L);
     }

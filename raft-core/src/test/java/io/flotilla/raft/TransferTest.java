@@ -52,13 +52,13 @@ class TransferTest {
     void whoResignsLeadsNoMoreInItsTermAndKnowsNoLeader() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(new LocalInput.Transfer(2));
-        leader.step(new LocalInput.Resign());
+        leader.step(new LocalInput.StepDown());
         assertThat(leader.raft().role()).isEqualTo(RoleKind.FOLLOWER);
         assertThat(leader.raft().term()).isEqualTo(1);
         assertThat(leader.raft().leaderId()).isZero();
         ProtocolNode follower = Solo.follower(3, 1);
         follower.step(Solo.heartbeat(2, 1, 0));
-        follower.step(new LocalInput.Resign());
+        follower.step(new LocalInput.StepDown());
         assertThat(follower.raft().leaderId())
                 .as("it has nothing to resign from")
                 .isEqualTo(2);

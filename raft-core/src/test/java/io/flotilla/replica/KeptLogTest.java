@@ -11,21 +11,23 @@ class KeptLogTest {
     @Test
     void whatSomeMemberLacksStaysWhileNobodyCanBeSentASnapshot() {
         apply(1, 1000);
-        assertThat(log.forgettable(1000, 3, false)).isEqualTo(3);
-        assertThat(log.forgettable(2, 3, false)).as("nothing that is not saved").isEqualTo(2);
+        assertThat(log.compactionIndex(1000, 3, false)).isEqualTo(3);
+        assertThat(log.compactionIndex(2, 3, false))
+                .as("nothing that is not saved")
+                .isEqualTo(2);
     }
 
     @Test
     void onceSnapshotsAreSentItStaysUpToABoundOfBytes() {
         apply(1, 99);
-        assertThat(log.forgettable(1000, 3, true)).as("less than the bound").isEqualTo(3);
+        assertThat(log.compactionIndex(1000, 3, true)).as("less than the bound").isEqualTo(3);
         apply(100, 1000);
-        long forgotten = log.forgettable(1000, 3, true);
+        long forgotten = log.compactionIndex(1000, 3, true);
         assertThat((1000 - forgotten) * KeptLog.MAX_BYTES / 100)
                 .as("bytes behind it")
                 .isBetween(KeptLog.MAX_BYTES / 2, KeptLog.MAX_BYTES);
-        assertThat(log.forgettable(900, 990, true)).isEqualTo(900);
-        assertThat(log.forgettable(1000, 990, true)).as("everybody has it").isEqualTo(990);
+        assertThat(log.compactionIndex(900, 990, true)).isEqualTo(900);
+        assertThat(log.compactionIndex(1000, 990, true)).as("everybody has it").isEqualTo(990);
     }
 
     /** Each entry has a hundredth of the bound. */

@@ -1,9 +1,9 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.EntryKind;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.Routing;
+import io.flotilla.model.EntryKind;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.flotilla.logdb;
 
-import io.flotilla.logdb.wal.CommitFiles;
+import io.flotilla.logdb.wal.WalFiles;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The commit files of a store's directory. Each is there whole or not at all: a write into it makes nothing longer and, but for file systems that never write in
  * place, needs no space, so a flush has to bring its own bytes to the disk and nothing else.
  */
-final class DiskCommitFiles implements CommitFiles {
+final class DiskCommitFiles implements WalFiles {
     static final List<String> NAMES = List.of("commits0.log", "commits1.log");
 
     /** A file while it is being made: nothing in it counts. */

@@ -4,8 +4,8 @@ import io.flotilla.logdb.journal.Compactor;
 import io.flotilla.logdb.journal.JournalLogDb;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.logdb.wal.BackgroundThread;
-import io.flotilla.logdb.wal.CommitFileStore;
-import io.flotilla.logdb.wal.CommitFiles;
+import io.flotilla.logdb.wal.WalFiles;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;
@@ -39,7 +39,7 @@ public final class LmdbLogDb {
         if (!Files.isDirectory(directory)) {
             throw new LogDbException(Reason.UNUSABLE, directory + " is not a log store");
         }
-        try (JournalLogDb log = openLayers(directory, LmdbStore.MAP_BYTES, OFFLINE, CommitFileStore.Limits.NO_FILES)) {
+        try (JournalLogDb log = openLayers(directory, LmdbStore.MAP_BYTES, OFFLINE, WalStore.Limits.NO_FILES)) {
             log.reclaim();
         }
         factory().open(directory).close(); // checkpoints the WAL
@@ -55,12 +55,11 @@ public final class LmdbLogDb {
 
     /** Returns a factory that opens or creates the store in a directory. Data is durable when {@code save} returns. */
     public static LogDbFactory factory() {
-        return directory ->
-                open(directory, LmdbStore.MAP_BYTES, Compactor.Effort.DEFAULT, CommitFileStore.Limits.DEFAULT);
+        return directory -> open(directory, LmdbStore.MAP_BYTES, Compactor.Effort.DEFAULT, WalStore.Limits.DEFAULT);
     }
 
     /** Opens a store whose map has {@code mapBytes} of addresses. */
-    static LogDb open(Path directory, long mapBytes, Compactor.Effort effort, CommitFileStore.Limits limits)
+    static LogDb open(Path directory, long mapBytes, Compactor.Effort effort, WalStore.Limits limits)
             throws LogDbException {
         // The first open unpacks native libraries. If a pending interrupt broke that, the JVM would never retry it.
         boolean interrupted = Thread.interrupted();
@@ -74,18 +73,17 @@ public final class LmdbLogDb {
     }
 
     private static JournalLogDb openLayers(
-            Path directory, long mapBytes, Compactor.Effort effort, CommitFileStore.Limits limits)
-            throws LogDbException {
+            Path directory, long mapBytes, Compactor.Effort effort, WalStore.Limits limits) throws LogDbException {
         if (System.getProperty("os.name", "").startsWith("Mac")) {
             LOG.warn("on macOS the log store is for development only: the bundled LMDB may not use F_FULLFSYNC,"
                     + " so a power failure can lose acknowledged writes");
         }
         StoreDirectory opened = StoreDirectory.open(directory);
         OrderedStore store = null;
-        CommitFiles files = new DiskCommitFiles(opened.path(), limits.fileBytes());
+        WalFiles files = new DiskCommitFiles(opened.path(), limits.fileBytes());
         try {
             store = new LmdbStore(opened.path(), mapBytes);
-            store = CommitFileStore.open(store, files, new BackgroundThread("flotilla-log-taker"), limits);
+            store = WalStore.open(store, files, new BackgroundThread("flotilla-log-taker"), limits);
             return new JournalLogDb(store, effort, opened::close);
         } catch (LogDbException | RuntimeException e) {
             if (store != null) {

@@ -3,7 +3,7 @@ package io.flotilla.logdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.logdb.CutDisk.Loss;
-import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.logdb.workload.BatchSeries;
 import io.flotilla.sim.run.Replay;
 import java.io.BufferedReader;
@@ -67,7 +67,7 @@ class CrashImagesTest {
                 "again: " + Replay.command("raft-logdb", "CrashImagesTest") + " -Dflotilla.logdb.seed=" + seed);
         BatchSeries series = new BatchSeries(seed);
         List<StoreEvent> events = StoreTrace.ofSeries(
-                scratch, scratch.resolve("store"), series, LIED_ABOUT, CommitFileStore.Limits.NO_FILES.directCommits());
+                scratch, scratch.resolve("store"), series, LIED_ABOUT, WalStore.Limits.NO_FILES.directCommits());
         CutDisk honest = new CutDisk(new byte[0]);
         CutDisk lying = new CutDisk(new byte[0]);
         int acknowledged = 0;

@@ -2,7 +2,7 @@ package io.flotilla.logdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.sim.run.Replay;
 import java.io.BufferedReader;
 import java.nio.file.Files;
@@ -42,8 +42,7 @@ class CrashTest {
         List<String> crash = new ArrayList<>(SavingChild.reportingTo(directory));
         crash.addAll(
                 List.of("strace", "-f", "-o", "/dev/null", "-e", "inject=pwrite64,pwritev:signal=SIGSEGV:when=200"));
-        Process child =
-                SavingChild.start(crash, store, Long.MAX_VALUE, CommitFileStore.Limits.NO_FILES.directCommits());
+        Process child = SavingChild.start(crash, store, Long.MAX_VALUE, WalStore.Limits.NO_FILES.directCommits());
         long acknowledged;
         try (BufferedReader lines = child.inputReader()) {
             acknowledged =

@@ -6,7 +6,7 @@ import static io.flotilla.testkit.Logs.large;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.logdb.journal.Compactor;
-import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.logdb.workload.StoreText;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
@@ -94,7 +94,7 @@ class DamagedFileTest {
 
     /** Without commit files: damage to those is for other tests. */
     private static LogDb open(Path store) throws LogDbException {
-        return LmdbLogDb.open(store, LmdbStore.MAP_BYTES, Compactor.Effort.DEFAULT, CommitFileStore.Limits.NO_FILES);
+        return LmdbLogDb.open(store, LmdbStore.MAP_BYTES, Compactor.Effort.DEFAULT, WalStore.Limits.NO_FILES);
     }
 
     private static String compare(Path store, String expected) {

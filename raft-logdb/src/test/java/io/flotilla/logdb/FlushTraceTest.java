@@ -2,7 +2,7 @@ package io.flotilla.logdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.wal.WalStore;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ class FlushTraceTest {
     /** After how many commits a store has commit files. */
     private static final int AT_ONCE = 1;
 
-    private static final int NEVER = CommitFileStore.Limits.NO_FILES.directCommits();
+    private static final int NEVER = WalStore.Limits.NO_FILES.directCommits();
 
     private static final Pattern OPENED = Pattern.compile("openat\\(.*data\\.mdb\", (\\S+),? .*= (\\d+)");
     private static final Pattern COMMIT_FILE = Pattern.compile("openat\\(.*commits[01]\\.log\", O_RDWR\\S* .*= (\\d+)");

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.logdb.journal.Compactor;
-import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
@@ -35,8 +35,7 @@ class FullStoreTest {
     private static final int MAX_TRIES = 8;
 
     /** Commit files from the first commit on, of which some fit a small disk. */
-    private static final CommitFileStore.Limits SMALL_FILES =
-            new CommitFileStore.Limits(1, 256 << 10, 128 << 10, 160 << 10);
+    private static final WalStore.Limits SMALL_FILES = new WalStore.Limits(1, 256 << 10, 128 << 10, 160 << 10);
 
     private static final int EIO = 5;
     private static final int EDQUOT = 122;
@@ -49,11 +48,11 @@ class FullStoreTest {
     void aFullMapRefusesTheBatchAndTakesItAfterThePrefixIsGone() throws LogDbException {
         Path store = directory.resolve("store");
         long last;
-        try (LogDb db = LmdbLogDb.open(store, MAP_BYTES, Compactor.Effort.DEFAULT, CommitFileStore.Limits.DEFAULT)) {
+        try (LogDb db = LmdbLogDb.open(store, MAP_BYTES, Compactor.Effort.DEFAULT, WalStore.Limits.DEFAULT)) {
             last = fill(db, 1, 60_000);
             checkRefusesAndRecovers(db, last, 60_000);
         }
-        try (LogDb db = LmdbLogDb.open(store, MAP_BYTES, Compactor.Effort.DEFAULT, CommitFileStore.Limits.DEFAULT)) {
+        try (LogDb db = LmdbLogDb.open(store, MAP_BYTES, Compactor.Effort.DEFAULT, WalStore.Limits.DEFAULT)) {
             assertThat(db.recovered().get(0).terms().lastIndex()).isEqualTo(last + 1);
         }
     }
@@ -120,7 +119,7 @@ class FullStoreTest {
     }
 
     private static LogDb open(Path store, boolean withFiles) throws LogDbException {
-        CommitFileStore.Limits limits = withFiles ? SMALL_FILES : CommitFileStore.Limits.NO_FILES;
+        WalStore.Limits limits = withFiles ? SMALL_FILES : WalStore.Limits.NO_FILES;
         return LmdbLogDb.open(store, LmdbStore.MAP_BYTES, Compactor.Effort.DEFAULT, limits);
     }
 

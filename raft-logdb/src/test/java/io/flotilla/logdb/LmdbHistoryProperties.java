@@ -1,7 +1,7 @@
 package io.flotilla.logdb;
 
 import io.flotilla.logdb.journal.Compactor;
-import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.logdb.workload.RandomHistory;
 import io.flotilla.spi.LogDbException;
 import java.io.IOException;
@@ -22,7 +22,7 @@ class LmdbHistoryProperties {
         try {
             Compactor.Effort eager = new Compactor.Effort(0, 20_000);
             RandomHistory history = new RandomHistory(
-                    seed, () -> LmdbLogDb.open(directory, LmdbStore.MAP_BYTES, eager, CommitFileStore.Limits.DEFAULT));
+                    seed, () -> LmdbLogDb.open(directory, LmdbStore.MAP_BYTES, eager, WalStore.Limits.DEFAULT));
             history.run(120);
             history.db().close();
         } finally {

@@ -3,7 +3,7 @@ package io.flotilla.logdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.logdb.journal.Compactor;
-import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
@@ -33,8 +33,8 @@ final class SavingChild {
 
     public static void main(String[] arguments) throws LogDbException {
         long end = Long.parseLong(arguments[1]);
-        CommitFileStore.Limits usual = CommitFileStore.Limits.DEFAULT;
-        CommitFileStore.Limits limits = new CommitFileStore.Limits(
+        WalStore.Limits usual = WalStore.Limits.DEFAULT;
+        WalStore.Limits limits = new WalStore.Limits(
                 Integer.parseInt(arguments[2]), usual.fileBytes(), usual.smallBytes(), usual.takenBytes());
         Compactor.Effort effort = new Compactor.Effort(0, 8_000);
         try (LogDb db = LmdbLogDb.open(Path.of(arguments[0]), LmdbStore.MAP_BYTES, effort, limits)) {
@@ -50,7 +50,7 @@ final class SavingChild {
 
     /** Begins such a process behind {@code prefix}, a command that runs another; empty for none. */
     static Process start(List<String> prefix, Path directory, long batches) throws IOException {
-        return start(prefix, directory, batches, CommitFileStore.Limits.DEFAULT.directCommits());
+        return start(prefix, directory, batches, WalStore.Limits.DEFAULT.directCommits());
     }
 
     /** The same with commit files after so many commits. */

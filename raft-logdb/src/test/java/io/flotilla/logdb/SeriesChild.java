@@ -1,7 +1,7 @@
 package io.flotilla.logdb;
 
 import io.flotilla.logdb.journal.Compactor;
-import io.flotilla.logdb.wal.CommitFileStore;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.logdb.workload.BatchSeries;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
@@ -18,7 +18,7 @@ final class SeriesChild {
     static final Compactor.Effort EFFORT = new Compactor.Effort(0, 20_000);
 
     /** Commit files soon, so small that what is in them is taken in all the time. */
-    static final CommitFileStore.Limits LIMITS = new CommitFileStore.Limits(6, 128 << 10, 96 << 10, 24 << 10);
+    static final WalStore.Limits LIMITS = new WalStore.Limits(6, 128 << 10, 96 << 10, 24 << 10);
 
     private static final int REOPENS_AFTER = 45;
 
@@ -29,7 +29,7 @@ final class SeriesChild {
         Path directory = Path.of(arguments[0]);
         BatchSeries series = BatchSeries.parse(arguments[1]);
         int last = Integer.parseInt(arguments[2]);
-        CommitFileStore.Limits limits = new CommitFileStore.Limits(
+        WalStore.Limits limits = new WalStore.Limits(
                 Integer.parseInt(arguments[3]), LIMITS.fileBytes(), LIMITS.smallBytes(), LIMITS.takenBytes());
         LogDb db = open(directory, limits);
         for (int n = BatchSeries.numberIn(db) + 1; n <= last; n++) {
@@ -43,7 +43,7 @@ final class SeriesChild {
         db.close();
     }
 
-    private static LogDb open(Path directory, CommitFileStore.Limits limits) throws LogDbException {
+    private static LogDb open(Path directory, WalStore.Limits limits) throws LogDbException {
         LogDb db = LmdbLogDb.open(directory, LmdbStore.MAP_BYTES, EFFORT, limits);
         System.out.println("opened " + BatchSeries.numberIn(db));
         return db;

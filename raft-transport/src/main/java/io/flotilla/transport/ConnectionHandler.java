@@ -278,7 +278,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
         closing = reason;
         context.stats.count(reason);
-        if (context.isLoud(reason)) {
+        if (context.warrantsWarning(reason)) {
             context.quietLog.warn(describe() + ": " + problem);
         }
         try {

@@ -33,7 +33,7 @@ final class OutboundHandler extends ConnectionHandler {
         }
         byte[] handshake = context.listener().handshake(lane.hostId());
         try {
-            lifeSign = LifeSign.of(handshake);
+            lifeSign = Keepalive.of(handshake);
         } catch (BadFrameException e) {
             throw new IllegalStateException("this host produced an invalid handshake", e);
         }
@@ -42,7 +42,7 @@ final class OutboundHandler extends ConnectionHandler {
     }
 
     /** Says that this host lives; what waits to be written says so as well. */
-    void sayAlive() {
+    void sendKeepalive() {
         if (channel().isWritable()) {
             ByteBuf out = channel().alloc().buffer(lifeSign.length).writeBytes(lifeSign);
             unwatched(channel().writeAndFlush(out, channel().voidPromise()));

@@ -151,11 +151,11 @@ final class OutboundLane {
             return;
         }
         connection.sweep(nowNs);
-        if (up != null && stall.restsNs(up, nowNs) > context.frameTimeoutNs) {
+        if (up != null && stall.stalledNs(up, nowNs) > context.frameTimeoutNs) {
             connection.close(CloseReason.STALLED, hostId + " has stopped reading from the connection");
         } else if (up != null && nowNs - saidAliveNs >= context.lifeSignNs) {
             saidAliveNs = nowNs;
-            connection.sayAlive();
+            connection.sendKeepalive();
         }
     }
 

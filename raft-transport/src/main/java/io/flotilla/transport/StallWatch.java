@@ -11,7 +11,7 @@ final class StallWatch {
     private long sinceNs;
 
     /** For how long, as far as was looked, nothing has moved of what waits; 0 if nothing waits. */
-    long restsNs(Channel channel, long nowNs) {
+    long stalledNs(Channel channel, long nowNs) {
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         Object nowFirst = waiting == null ? null : waiting.current();
         long nowTaken = waiting == null ? 0 : waiting.currentProgress();

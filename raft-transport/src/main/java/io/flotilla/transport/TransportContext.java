@@ -55,7 +55,7 @@ final class TransportContext {
     }
 
     /** True for reasons that point at a misconfigured or hostile peer; the rest is daily life. */
-    boolean isLoud(CloseReason reason) {
+    boolean warrantsWarning(CloseReason reason) {
         return switch (reason) {
             case BAD_FRAME, HANDSHAKE_REFUSED, TLS, STALLED, SILENT, TOO_MANY, NO_MEMORY -> true;
             case HANDSHAKE_TIMEOUT, IO, PEER_CLOSED, SUPERSEDED, ADDRESS_CHANGED, INTERNAL, SHUTDOWN -> false;

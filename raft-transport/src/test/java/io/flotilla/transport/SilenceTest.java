@@ -46,8 +46,10 @@ class SilenceTest {
             dialled.readFrame();
             dialled.write(handshake);
             Waiting.until("a connects", () -> info("x").connected());
-            assertThat(dialled.readFrame()).as("a says that it lives").isEqualTo(LifeSign.of(aListener.handshake("x")));
-            dialling.write(LifeSign.of(handshake));
+            assertThat(dialled.readFrame())
+                    .as("a says that it lives")
+                    .isEqualTo(Keepalive.of(aListener.handshake("x")));
+            dialling.write(Keepalive.of(handshake));
             assertThat(dialling.isClosedByPeer()).isTrue();
             assertThat(dialled.isClosedByPeer()).isTrue();
             server.accept().close();

@@ -42,9 +42,9 @@ class StallWatchTest {
     @Test
     void whatWaitsAndDoesNotMoveRests() {
         socket.write(100);
-        assertThat(watch.restsNs(socket, 10)).isZero();
-        assertThat(watch.restsNs(socket, 30)).isEqualTo(20);
-        assertThat(watch.restsNs(socket, 70)).isEqualTo(60);
+        assertThat(watch.stalledNs(socket, 10)).isZero();
+        assertThat(watch.stalledNs(socket, 30)).isEqualTo(20);
+        assertThat(watch.stalledNs(socket, 70)).isEqualTo(60);
     }
 
     @Test
@@ -52,35 +52,35 @@ class StallWatchTest {
         socket.write(100);
         for (int nowNs = 0; nowNs < 50; nowNs++) {
             socket.take(1);
-            assertThat(watch.restsNs(socket, nowNs)).isZero();
+            assertThat(watch.stalledNs(socket, nowNs)).isZero();
         }
-        assertThat(watch.restsNs(socket, 60)).isEqualTo(11);
+        assertThat(watch.stalledNs(socket, 60)).isEqualTo(11);
     }
 
     @Test
     void theNextIsMovementToo() {
         socket.write(100);
         socket.write(100);
-        assertThat(watch.restsNs(socket, 10)).isZero();
+        assertThat(watch.stalledNs(socket, 10)).isZero();
         socket.take(100);
-        assertThat(watch.restsNs(socket, 20)).isZero();
+        assertThat(watch.stalledNs(socket, 20)).isZero();
     }
 
     @Test
     void whatIsWrittenBehindIsNoMovement() {
         socket.write(100);
-        assertThat(watch.restsNs(socket, 10)).isZero();
+        assertThat(watch.stalledNs(socket, 10)).isZero();
         socket.write(100);
-        assertThat(watch.restsNs(socket, 30)).isEqualTo(20);
+        assertThat(watch.stalledNs(socket, 30)).isEqualTo(20);
     }
 
     @Test
     void nothingRestsWhereNothingWaits() {
-        assertThat(watch.restsNs(socket, 10)).isZero();
+        assertThat(watch.stalledNs(socket, 10)).isZero();
         socket.write(100);
-        assertThat(watch.restsNs(socket, 20)).isZero();
+        assertThat(watch.stalledNs(socket, 20)).isZero();
         socket.take(100);
-        assertThat(watch.restsNs(socket, 50)).isZero();
-        assertThat(watch.restsNs(socket, 90)).isZero();
+        assertThat(watch.stalledNs(socket, 50)).isZero();
+        assertThat(watch.stalledNs(socket, 90)).isZero();
     }
 }

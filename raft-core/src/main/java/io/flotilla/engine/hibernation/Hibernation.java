@@ -116,7 +116,7 @@ public final class Hibernation implements SleepPolicy {
                 && timers.protocolNowNs() - support.leaderHeardNs() >= IDLE_TIMEOUTS * replica.electionTimeoutNs()) {
             agreements.askForHeartbeats(replica); // the commit index may have been lost
         } else if (hasRested(replica)) {
-            groups.act();
+            groups.process();
             if (isSettled(replica) && allHostsHibernate(replica)) {
                 groups.suspend(replica, Phase.ASLEEP);
             }
@@ -205,7 +205,7 @@ public final class Hibernation implements SleepPolicy {
             groups.touch(replica);
             return;
         }
-        groups.act(); // the heartbeat that came with this message
+        groups.process(); // the heartbeat that came with this message
         RaftNode raft = replica.raft();
         if (!pulses.isCurrent(host, message.epoch())
                 || !replica.sleep().isAwake()
@@ -232,7 +232,7 @@ public final class Hibernation implements SleepPolicy {
             return;
         }
         offers.remove(leader.key().groupId());
-        groups.act();
+        groups.process();
         if (offer.partners.equals(partnersOf(leader))) {
             // One that seems to be down may be asleep with an older log.
             agreements.notifyMembers(leader, offer.partners);
@@ -503,7 +503,7 @@ public final class Hibernation implements SleepPolicy {
      * thousands did so at once, their heartbeats would time out in the queues, and the elections would keep those long.
      */
     private void sleepIfSettled(Replica replica, Lapse lapse) {
-        groups.act();
+        groups.process();
         RaftNode raft = replica.raft();
         if (replica.isActive()
                 && agreements.reliesOn(replica, lapse)

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LapseQueue {
     private final ActiveReplicas groups;
-    private final int replicasPerTurn;
+    private final int replicasPerIteration;
     private final BiConsumer<Replica, Lapse> action;
     /** The lapses that have not begun: at most one for each worker of a peer. */
     private final ArrayDeque<Lapse> waiting = new ArrayDeque<>();
@@ -23,9 +23,9 @@ final class LapseQueue {
     private @Nullable Lapse current;
     private Iterator<Replica> remaining = Collections.emptyIterator();
 
-    LapseQueue(ActiveReplicas groups, int replicasPerTurn, BiConsumer<Replica, Lapse> action) {
+    LapseQueue(ActiveReplicas groups, int replicasPerIteration, BiConsumer<Replica, Lapse> action) {
         this.groups = groups;
-        this.replicasPerTurn = replicasPerTurn;
+        this.replicasPerIteration = replicasPerIteration;
         this.action = action;
     }
 
@@ -42,7 +42,7 @@ final class LapseQueue {
     /** Continues the work, and returns the number of replicas that it looked at. Unless that is 0, more may be left. */
     int run() {
         int count = 0;
-        while (count < replicasPerTurn) {
+        while (count < replicasPerIteration) {
             if (current != null && remaining.hasNext()) {
                 Replica replica = remaining.next();
                 if (groups.isHere(replica)) {

@@ -146,7 +146,7 @@ public final class LossDetector {
     }
 
     public void onEcho(Echo echo, String host) {
-        groups.act(); // the messages that arrived before it
+        groups.process(); // the messages that arrived before it
         Peer peer = peers.get(host);
         if (!echo.isReply()) {
             reply(echo, host);

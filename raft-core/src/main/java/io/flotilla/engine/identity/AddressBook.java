@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *   placed  from the placement configuration
  * </pre>
  *
- * <p>A new address passed to {@link #tell} replaces the first three. A host is dialled only if it is configured, is a member
+ * <p>A new address passed to {@link #setConfiguredAddresses} replaces the first three. A host is dialled only if it is configured, is a member
  * of a local group, or has connected since this host was opened. Other stored addresses are unused until then. The
  * transport is notified only of changes. Thread safe.
  */
@@ -119,7 +119,7 @@ public final class AddressBook {
      *
      * @throws IllegalArgumentException if the transport may not use an address; nothing has changed then
      */
-    public synchronized void tell(Map<String, String> book) {
+    public synchronized void setConfiguredAddresses(Map<String, String> book) {
         SortedMap<String, String> toldBefore = told;
         TreeMap<String, String> membersBefore = new TreeMap<>(members);
         TreeMap<String, Said> saidBefore = new TreeMap<>(said);
@@ -180,7 +180,7 @@ public final class AddressBook {
      *
      * @return true if it says that it is elsewhere than it said before: that is to be recorded
      */
-    public synchronized boolean onMet(Handshake remote) {
+    public synchronized boolean onHandshake(Handshake remote) {
         String host = remote.hostId();
         if (!told.containsKey(host) && !members.containsKey(host) && !met.contains(host) && isFull()) {
             complain(host, "too many hosts have connected that are neither configured nor group members");

@@ -47,7 +47,7 @@ public final class PeerIncarnations {
     private final FeatureReports reports = new FeatureReports();
     private final InitialStores initialStores = new InitialStores();
 
-    private volatile boolean allAreNew = true;
+    private volatile boolean allPeersSupportSnapshotTransfer = true;
 
     private final String ownHostId;
     private final long ownIncarnation;
@@ -60,12 +60,12 @@ public final class PeerIncarnations {
     }
 
     /** A host was met, with this store: the one that is pinned, or another. */
-    public synchronized void met(String hostId, long incarnation, long features) {
+    public synchronized void onHandshake(String hostId, long incarnation, long features) {
         boolean isNew = (features & Handshake.MEMBERSHIP_CHANGES) != 0;
         featuresByHost.put(hostId, features);
         loads.forget(hostId);
         if (isNew ? older.remove(hostId) : older.add(hostId)) {
-            allAreNew = older.isEmpty();
+            allPeersSupportSnapshotTransfer = older.isEmpty();
         }
         latest.put(hostId, incarnation);
         stores = null;
@@ -97,8 +97,8 @@ public final class PeerIncarnations {
     }
 
     /** True if every host that was met by this process knows changes of membership and snapshots that are sent. */
-    public boolean allAreNew() {
-        return allAreNew;
+    public boolean allPeersSupportSnapshotTransfer() {
+        return allPeersSupportSnapshotTransfer;
     }
 
     /** Hosts of a release that knows no changes of membership, as far as they were met by this process. */
@@ -107,9 +107,9 @@ public final class PeerIncarnations {
     }
 
     /** Hosts that answer who asks where a group is led, as far as they were met by this process, in order. */
-    public synchronized List<String> guides() {
+    public synchronized List<String> leaderLookupPeers() {
         return featuresByHost.keySet().stream()
-                .filter(host -> !lacksFeature(host, Handshake.GUIDES))
+                .filter(host -> !lacksFeature(host, Handshake.LEADER_LOOKUP))
                 .toList();
     }
 

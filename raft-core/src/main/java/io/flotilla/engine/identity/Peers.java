@@ -8,18 +8,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What this host knows about other hosts: their stores, features, addresses and connections. Thread safe. */
-public record Peers(PeerIncarnations pins, AddressBook addresses, Transport transport) {
+public record Peers(PeerIncarnations incarnations, AddressBook addresses, Transport transport) {
     /** The store incarnation and address of every host that has completed a handshake and has the group's features. */
     public KnownStores stores(RaftNode raft, Membership membership) {
-        return pins.storesFor(raft, membership).at(addresses.addresses());
+        return incarnations.storesFor(raft, membership).at(addresses.addresses());
     }
 
     /** Returns a connected host, or one of {@code members}, whose release lacks membership changes; null if none. */
     public @Nullable String olderHost(Set<String> members) {
-        if (pins.allAreNew()) {
+        if (incarnations.allPeersSupportSnapshotTransfer()) {
             return null;
         }
-        for (String host : pins.older()) {
+        for (String host : incarnations.older()) {
             Transport.ConnectionInfo connection = transport.connections().get(host);
             if (members.contains(host) || (connection != null && connection.connected())) {
                 return host;

@@ -50,14 +50,14 @@ public final class SeenStores {
     }
 
     /**
-     * A host was met, with its store at that point. What was seen of the same store before stays until the host has heard of it: {@link #onSaid}.
+     * A host was met, with its store at that point. What was seen of the same store before stays until the host has heard of it: {@link #onPositionReport}.
      *
      * @return true if nothing was, and {@code point} is to be noted durably
      */
-    public synchronized boolean onMet(String hostId, StorePoint point) {
+    public synchronized boolean onHandshake(String hostId, StorePoint point) {
         Peer peer = peer(hostId);
         peer.speaking = point;
-        return (!peer.latest.isKnown() || peer.latest.store() != point.store()) && onSaid(hostId, point);
+        return (!peer.latest.isKnown() || peer.latest.store() != point.store()) && onPositionReport(hostId, point);
     }
 
     /**
@@ -65,7 +65,7 @@ public final class SeenStores {
      *
      * @return true if this is a new opening, and {@code point} is to be noted durably; else that is done along with another commit
      */
-    public synchronized boolean onSaid(String hostId, StorePoint point) {
+    public synchronized boolean onPositionReport(String hostId, StorePoint point) {
         Peer peer = peer(hostId);
         if (!point.isKnown() || !point.isSameOpening(peer.speaking) || !point.canFollow(peer.latest)) {
             return false;
@@ -88,7 +88,7 @@ public final class SeenStores {
     }
 
     /** True if promises of that host may be counted. */
-    public synchronized boolean counts(String hostId) {
+    public synchronized boolean isTrusted(String hostId) {
         Peer peer = peers.get(hostId);
         return peer == null || !peer.speaking.isKnown() || peer.noted.isSameOpening(peer.speaking);
     }

@@ -41,7 +41,7 @@ public final class BootstrapConflicts {
     }
 
     /** A host has spoken to a replica of a group that is not here. */
-    public void onStranger(Message message, String fromHost) {
+    public void onUnknownGroupMessage(Message message, String fromHost) {
         ReplicaHandle ours = find(message.groupId());
         if (ours != null && ours.groupUid() != message.groupUid() && timers.nowNs() - nextNs >= 0) {
             nextNs = timers.nowNs() + BETWEEN_NS;
@@ -50,7 +50,7 @@ public final class BootstrapConflicts {
     }
 
     /** A host has another group of a number. */
-    public void onOther(HostMessage.OtherGroup other, String fromHost) {
+    public void onOther(HostMessage.BootstrapConflict other, String fromHost) {
         ReplicaHandle ours = find(other.groupId());
         if (ours == null || ours.groupUid() == other.groupUid()) {
             return; // the last of these: a stray message made the other host speak
@@ -70,7 +70,7 @@ public final class BootstrapConflicts {
         if (running == null) {
             ours.publishRole("waiting", "waiting: " + words);
         } else if (!hasCommands(ours) && (other.hasCommands() || !isKnown)) {
-            running.takeOut(words, null);
+            running.disable(words, null);
         } else {
             running.note(words);
         }
@@ -88,7 +88,7 @@ public final class BootstrapConflicts {
     private void tell(ReplicaHandle ours, String host, boolean isAnswer) {
         outbound.send(
                 host,
-                new HostMessage.OtherGroup(
+                new HostMessage.BootstrapConflict(
                         ours.config().groupId(), ours.groupUid(), hasCommands(ours), isAnswer, ours.membership()));
     }
 

@@ -171,7 +171,7 @@ public final class Drainer {
             ConnectionInfo connection = connections.get(host);
             if (connection != null
                     && connection.connected()
-                    && !peers.pins().loads().isDraining(host, timers.nowNs())) {
+                    && !peers.incarnations().loads().isDraining(host, timers.nowNs())) {
                 return true;
             }
         }
@@ -191,7 +191,7 @@ public final class Drainer {
             String host = leader.raft().membership().voters().getOrDefault(voter, "");
             long cost =
                     host.equals(targets.get(leader.key().groupId())) ? Integer.MAX_VALUE : load.getOrDefault(host, 0);
-            if (cost < bestCost && !peers.pins().loads().isDraining(host, timers.nowNs())) {
+            if (cost < bestCost && !peers.incarnations().loads().isDraining(host, timers.nowNs())) {
                 best = voter;
                 bestHost = host;
                 bestCost = cost;

@@ -73,13 +73,13 @@ public final class InitialMemberStarts {
         this.lifecycle = lifecycle;
         this.deletion = deletion;
         this.peers = peers;
-        this.pins = peers.pins();
+        this.pins = peers.incarnations();
         this.events = events;
         this.timers = timers;
         this.outbound = outbound;
     }
 
-    /** Whether {@link #lookAround} has work. */
+    /** Whether {@link #runHousekeeping} has work. */
     public boolean hasWork() {
         return !absent.isEmpty() || !lifecycle.waitingGroups().isEmpty();
     }
@@ -98,7 +98,7 @@ public final class InitialMemberStarts {
     }
 
     /** Sends the queries that are due. Called about once a second. */
-    public void lookAround() {
+    public void runHousekeeping() {
         Set<String> knowFormerStore = pins.knowFormerStore();
         if (!knowFormerStore.isEmpty()) {
             for (long groupId : lifecycle.waitingGroups()) {

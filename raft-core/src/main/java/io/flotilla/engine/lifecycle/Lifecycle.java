@@ -1,21 +1,21 @@
 package io.flotilla.engine.lifecycle;
 
-import io.flotilla.engine.routing.RequestRouter;
-import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.snapshot.SnapshotInstaller;
-import io.flotilla.engine.snapshot.SnapshotSaves;
+import io.flotilla.engine.snapshot.SnapshotScheduler;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Invitation;
+import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
@@ -67,7 +67,7 @@ public final class Lifecycle {
             EngineConfig config,
             InternalLimits limits,
             RandomSource random,
-            PeerIncarnations pins,
+            PeerIncarnations incarnations,
             SnapshotTransfers transfers,
             GroupEvents events) {}
 
@@ -101,7 +101,7 @@ public final class Lifecycle {
             StartingReplicas starting,
             PendingWrites writes,
             ReplicaServices services,
-            SnapshotSaves saves,
+            SnapshotScheduler saves,
             RaftObserver observer,
             RequestRouter router) {
         this.starting = starting;
@@ -112,7 +112,15 @@ public final class Lifecycle {
         this.services = services;
         this.observer = observer;
         this.installs = new SnapshotInstaller(
-                host.transfers(), host.events(), groups, starting, writes, services, saves, this::startCaretaker, router);
+                host.transfers(),
+                host.events(),
+                groups,
+                starting,
+                writes,
+                services,
+                saves,
+                this::startInstallingReplica,
+                router);
     }
 
     /** The replica that waits for other founders; null if none of that group does. */
@@ -136,9 +144,10 @@ public final class Lifecycle {
     /** A leader invites the store with incarnation {@code store} to run a replica. */
     public void onInvitation(Invitation invitation, long store) {
         long groupId = invitation.groupId();
-        boolean wanted = starting.joining.contains(groupId) || (host.events().hasResolver() && groups.find(groupId) == null);
+        boolean wanted =
+                starting.joining.contains(groupId) || (host.events().hasResolver() && groups.find(groupId) == null);
         if (wanted
-                && host.pins().isOwn(store)
+                && host.incarnations().isOwn(store)
                 && fenced == null
                 && invitation.replicaId() > 0
                 && invitation.leaderId() > 0
@@ -160,7 +169,7 @@ public final class Lifecycle {
         starting.joining.remove(groupId);
         invited.remove(groupId);
         if (starting.isInstalling(groupId)) {
-            replaceCaretaker(start);
+            replaceInstallingReplica(start);
             return;
         }
         String quarantine = start.quarantine();
@@ -187,7 +196,7 @@ public final class Lifecycle {
     private void admit(Control.Start start) {
         ReplicaHandle handle = start.handle();
         long groupId = handle.config().groupId();
-        PeerIncarnations pins = host.pins();
+        PeerIncarnations pins = host.incarnations();
         List<String> missing = missing(start);
         if (missing.isEmpty()) {
             if (acceptedBy.remove(groupId) != null) { // written before the first vote or acknowledgement
@@ -209,7 +218,7 @@ public final class Lifecycle {
 
     private List<String> missing(Control.Start start) {
         Set<String> accepted = acceptedBy.getOrDefault(start.handle().config().groupId(), Set.of());
-        return host.pins().missing(start.waitFor()).stream()
+        return host.incarnations().missing(start.waitFor()).stream()
                 .filter(peer -> !accepted.contains(peer))
                 .toList();
     }
@@ -262,7 +271,7 @@ public final class Lifecycle {
         Replica replica = replica(handle, raft);
         add(replica);
         groups.policy().onStarted(replica);
-        if ((isAlone(replica) || (start.bootstrap() != null && isFirstToStand(handle)))
+        if ((isAlone(replica) || (start.bootstrap() != null && campaignsFirst(handle)))
                 && groups.policy().admitElection(replica)) {
             groups.input(replica, new LocalInput.Campaign());
         }
@@ -318,7 +327,7 @@ public final class Lifecycle {
      * Somebody has to stand first in a new group: one founder, picked by the group's id so that leaderships spread, does at
      * once what all would do after their election timeouts.
      */
-    private static boolean isFirstToStand(ReplicaHandle handle) {
+    private static boolean campaignsFirst(ReplicaHandle handle) {
         List<Long> voters = new ArrayList<>(handle.membership().voters().keySet());
         int first = Math.floorMod(handle.config().groupId(), voters.size());
         return voters.get(first) == handle.config().replicaId();
@@ -331,24 +340,24 @@ public final class Lifecycle {
         return installs;
     }
 
-    private void startCaretaker(ReplicaHandle handle, InitialState from, String words) {
+    private void startInstallingReplica(ReplicaHandle handle, InitialState from, String words) {
         RaftNode raft = protocol(handle, from, false);
         if (raft == null) {
             return;
         }
         Replica caretaker = replica(handle, raft);
-        caretaker.takeCareOnly(words);
+        caretaker.enterInstallingState(words);
         add(caretaker);
     }
 
     /** The state machine has recovered: its replica takes the place of the caretaker, whose log it goes on with. */
-    private void replaceCaretaker(Control.Start start) {
+    private void replaceInstallingReplica(Control.Start start) {
         long groupId = start.handle().config().groupId();
         Replica caretaker = installs.end(groupId);
         if (caretaker == null || caretaker.failure() != null) {
             String words = caretaker == null
                     ? "its Raft node cannot start"
-                    : caretaker.handle().words();
+                    : caretaker.handle().statusText();
             start.handle()
                     .publishRole(
                             caretaker == null
@@ -462,7 +471,9 @@ public final class Lifecycle {
     }
 
     /** Tells how many come and go. */
-    public void tell(Gauges load) {
-        load.add("starts_and_stops", starting.waiting.size() + starting.bootstrapping.size() + stopping.size() + leaving.size());
+    public void reportGauges(Gauges load) {
+        load.add(
+                "starts_and_stops",
+                starting.waiting.size() + starting.bootstrapping.size() + stopping.size() + leaving.size());
     }
 }

@@ -43,7 +43,7 @@ public final class RemovalProbe {
     }
 
     private void ask(Replica replica) {
-        HostMessage question = new HostMessage.Orphan(
+        HostMessage question = new HostMessage.RemovalQuery(
                 replica.key().groupId(), replica.groupUid(), replica.key().replicaId());
         transport.connections().forEach((host, connection) -> {
             if (connection.connected()) {
@@ -53,7 +53,7 @@ public final class RemovalProbe {
     }
 
     /** A host asks what became of its replica. */
-    public void onOrphan(HostMessage.Orphan orphan, String fromHost) {
+    public void onOrphan(HostMessage.RemovalQuery orphan, String fromHost) {
         Replica replica = groups.find(orphan.groupId(), orphan.groupUid());
         // Any other question must not wake the replica: one that waits for its election would then ask too.
         if (replica != null && replica.failure() == null && replica.raft().isRemoved(orphan.replicaId())) {

@@ -9,7 +9,7 @@ import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.runtime.CallbackExecutor;
-import io.flotilla.engine.snapshot.SnapshotSaves;
+import io.flotilla.engine.snapshot.SnapshotScheduler;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Replaces replicas by tombstones, and answers for destroyed groups. Owned by the step worker. */
 public final class ReplicaDeletion {
     private final PendingWrites writes;
-    private final SnapshotSaves saves;
+    private final SnapshotScheduler saves;
     private final Outbound outbound;
     private final CallbackExecutor callbacks;
     private final DestroyedGroups destroyed;
@@ -36,7 +36,7 @@ public final class ReplicaDeletion {
 
     public ReplicaDeletion(
             PendingWrites writes,
-            SnapshotSaves saves,
+            SnapshotScheduler saves,
             Outbound outbound,
             CallbackExecutor callbacks,
             DestroyedGroups destroyed,

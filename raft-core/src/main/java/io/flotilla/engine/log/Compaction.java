@@ -48,7 +48,7 @@ public final class Compaction {
     public void run() {
         for (int i = 0; i < groups.count(); i++) {
             Replica replica = groups.get(i);
-            if (replica.failure() == null && !replica.isRecovering()) {
+            if (replica.failure() == null && !replica.isInstalling()) {
                 shareMatch(replica, 1);
                 compact(replica);
             }
@@ -58,7 +58,7 @@ public final class Compaction {
 
     /** Does the part of one replica during its maintenance. */
     public void maintain(Replica replica) {
-        if (replica.isRecovering()) {
+        if (replica.isInstalling()) {
             return;
         }
         boolean due = groups.isCompactionDue();

@@ -107,7 +107,7 @@ public final class LogReader implements EngineAgent {
         }
         task.memory.onRead(blocks, clock.nanoTime());
         answered.incrementAndGet();
-        task.owner.report(new WorkerEvent.Range(task.replica, range.member(), range.low(), blocks, failure));
+        task.owner.post(new WorkerEvent.Range(task.replica, range.member(), range.low(), blocks, failure));
     }
 
     @Override

@@ -144,7 +144,7 @@ public final class LogWriter implements EngineAgent {
             LOG.info("log store has space again");
         }
         for (int i = 0; i < taken.size(); i++) {
-            taken.get(i).owner.report(new WorkerEvent.Durable(taken.get(i).task));
+            taken.get(i).owner.post(new WorkerEvent.Durable(taken.get(i).task));
         }
         int count = taken.size();
         taken.clear();

@@ -1,11 +1,11 @@
 package io.flotilla.engine.routing;
 
-import io.flotilla.codec.Handshake;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.GroupCallCodec;
+import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostCallCodec;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
@@ -53,7 +53,7 @@ final class Forwarding {
                     ? new HostRequest.CallGroup(requestId, groupId, 0, timeoutMs, new GroupCall.FindLeader())
                     : new HostRequest.CallHost(requestId, timeoutMs, call.service(), call.payload());
         } else if (request instanceof ChunkRequest chunk) {
-            return new HostRequest.SnapshotPart(
+            return new HostRequest.SnapshotChunk(
                     requestId,
                     groupId,
                     groupUid,
@@ -76,7 +76,7 @@ final class Forwarding {
             call.answer(HostCallCodec.decodeResult(ok));
         } else if (response instanceof HostResponse.TransferOk && request instanceof TransferRequest transfer) {
             transfer.answer(null);
-        } else if (response instanceof HostResponse.SnapshotPartOk ok && request instanceof ChunkRequest chunk) {
+        } else if (response instanceof HostResponse.SnapshotChunkOk ok && request instanceof ChunkRequest chunk) {
             chunk.answer(ok.bytes());
         } else {
             request.reject(malformed("unexpected " + response.getClass().getSimpleName()));

@@ -91,7 +91,7 @@ final class LeaderLookup {
             return Result.PENDING;
         }
         Leader cached = cache.get(groupId);
-        if (cached != null && !peers.pins().loads().isDraining(cached.hostId, timers.nowNs())) {
+        if (cached != null && !peers.incarnations().loads().isDraining(cached.hostId, timers.nowNs())) {
             return Result.FOUND;
         }
         Lookup lookup = new Lookup(timers.nowNs());
@@ -127,17 +127,17 @@ final class LeaderLookup {
             Map<String, Transport.ConnectionInfo> connections =
                     peers.transport().connections();
             lookup.incomplete = !connections.values().stream().allMatch(LeaderLookup::isConnected);
-            for (String host : peers.pins().guides()) {
+            for (String host : peers.incarnations().leaderLookupPeers()) {
                 if (isConnected(connections.get(host))) {
                     lookup.unanswered.add(host);
                 }
             }
         }
-        lookup.unanswered.forEach(host -> outbound.send(host, new HostMessage.GroupWanted(groupId)));
+        lookup.unanswered.forEach(host -> outbound.send(host, new HostMessage.LeaderLookup(groupId)));
         return resultOf(lookup);
     }
 
-    Result onResponse(HostMessage.GroupAt response, String fromHost) {
+    Result onResponse(HostMessage.LeaderLookupResponse response, String fromHost) {
         Lookup lookup = lookups.get(response.groupId());
         if (lookup == null || !lookup.unanswered.remove(fromHost)) {
             return Result.PENDING;
@@ -180,8 +180,8 @@ final class LeaderLookup {
      */
     private boolean acceptsRequests(String leaderHost) {
         return !leaderHost.isEmpty()
-                && !peers.pins().isOwn(leaderHost)
-                && (peers.pins().acceptsRequests(leaderHost)
+                && !peers.incarnations().isOwn(leaderHost)
+                && (peers.incarnations().acceptsRequests(leaderHost)
                         || !isConnected(peers.transport().connections().get(leaderHost)));
     }
 

@@ -1,15 +1,8 @@
 package io.flotilla.engine.routing;
 
-import io.flotilla.Routing;
-import io.flotilla.request.GroupCallRequest;
-import io.flotilla.request.HostCallRequest;
-import io.flotilla.request.PeerRequest;
-import io.flotilla.request.Proposal;
-import io.flotilla.request.RoutedRequest;
-import io.flotilla.request.TimedRequest;
-import io.flotilla.request.TransferRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.GroupCallCodec;
 import io.flotilla.codec.HostCallCodec;
@@ -34,6 +27,13 @@ import io.flotilla.raft.RaftNode;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.GroupCallRequest;
+import io.flotilla.request.HostCallRequest;
+import io.flotilla.request.PeerRequest;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.RoutedRequest;
+import io.flotilla.request.TimedRequest;
+import io.flotilla.request.TransferRequest;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -150,8 +150,7 @@ public final class PeerRequestServer {
         }
         GroupCallRequest<R> local =
                 new GroupCallRequest<>(request.groupId(), call, timeoutNs(request), Routing.LOCAL_ONLY);
-        respondWhenDone(
-                local, request, fromHost, result -> GroupCallCodec.encodeResult(request.requestId(), result));
+        respondWhenDone(local, request, fromHost, result -> GroupCallCodec.encodeResult(request.requestId(), result));
         admit(local, handle);
     }
 
@@ -185,8 +184,9 @@ public final class PeerRequestServer {
         Membership current = replica.raft().membership();
         KnownStores stores = peers.stores(replica.raft(), current);
         if (change.isConditional() && RaftNode.leadsTo(current, change.target(), stores)) {
-            // The sender asks for the same hosts, so it knows another store for one of them and will never accept this one.
-            stores = peers.pins()
+            // The sender asks for the same hosts, so it knows another store for one of them and will never accept this
+            // one.
+            stores = peers.incarnations()
                     .storesWithoutUnconfirmedBindings(replica.raft(), current)
                     .at(stores.addresses());
         }
@@ -200,10 +200,10 @@ public final class PeerRequestServer {
     /** Answers the leader lookup of a host that has no replica of the group. */
     public void serveLookup(long groupId, String fromHost) {
         Replica replica = groups.find(groupId);
-        HostMessage.GroupAt response = new HostMessage.GroupAt(groupId, 0, "");
+        HostMessage.LeaderLookupResponse response = new HostMessage.LeaderLookupResponse(groupId, 0, "");
         if (replica != null && replica.failure() == null && !replica.handle().isRemoved()) {
             // An unknown leader has an empty host.
-            response = new HostMessage.GroupAt(
+            response = new HostMessage.LeaderLookupResponse(
                     groupId, replica.groupUid(), replica.handle().leader().hostId());
         }
         outbound.send(fromHost, response);
@@ -233,16 +233,16 @@ public final class PeerRequestServer {
 
     /** Any thread. The response leaves in the worker's current iteration, or else in the next. */
     private void respond(String toHost, HostResponse response) {
-        if (outbound.isInTurn() && !host.peers().pins().isOwn(toHost)) {
+        if (outbound.isInIteration() && !host.peers().incarnations().isOwn(toHost)) {
             outbound.send(toHost, response);
         } else {
-            inbox.report(new WorkerEvent.Answer(toHost, response));
+            inbox.post(new WorkerEvent.Answer(toHost, response));
         }
     }
 
     /** Delivers a response that was produced on another thread, or for a call of this host to itself. */
     public void deliver(WorkerEvent.Answer answer) {
-        if (host.peers().pins().isOwn(answer.hostId())) {
+        if (host.peers().incarnations().isOwn(answer.hostId())) {
             router.onResponse(answer.response(), answer.hostId());
         } else {
             outbound.send(answer.hostId(), answer.response());

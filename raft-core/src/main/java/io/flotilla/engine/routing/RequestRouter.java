@@ -1,7 +1,33 @@
 package io.flotilla.engine.routing;
 
+import static io.flotilla.engine.routing.RequestTable.State.FORWARDED;
+import static io.flotilla.engine.routing.RequestTable.State.LOOKING_UP_LEADER;
+import static io.flotilla.engine.routing.RequestTable.State.PAUSED;
+import static io.flotilla.engine.routing.RequestTable.State.TRANSFER_QUEUED;
+import static io.flotilla.engine.routing.RequestTable.State.WAITING_FOR_LEADER;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
 import io.flotilla.Routing;
+import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.engine.routing.RequestTable.Entry;
+import io.flotilla.engine.routing.RequestTable.State;
+import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Admission;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.Gauges;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.StartingReplicas;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.SleepState;
 import io.flotilla.request.ChunkRequest;
 import io.flotilla.request.DelayRequest;
 import io.flotilla.request.GroupCallRequest;
@@ -16,32 +42,6 @@ import io.flotilla.request.Request;
 import io.flotilla.request.RoutedRequest;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
-import static io.flotilla.engine.routing.RequestTable.State.FORWARDED;
-import static io.flotilla.engine.routing.RequestTable.State.LOOKING_UP_LEADER;
-import static io.flotilla.engine.routing.RequestTable.State.PAUSED;
-import static io.flotilla.engine.routing.RequestTable.State.TRANSFER_QUEUED;
-import static io.flotilla.engine.routing.RequestTable.State.WAITING_FOR_LEADER;
-
-import io.flotilla.FlotillaException;
-import io.flotilla.Outcome;
-import io.flotilla.codec.HostMessage;
-import io.flotilla.codec.HostRequest;
-import io.flotilla.codec.HostResponse;
-import io.flotilla.engine.routing.RequestTable.Entry;
-import io.flotilla.engine.routing.RequestTable.State;
-import io.flotilla.engine.worker.ActiveReplicas;
-import io.flotilla.engine.worker.Admission;
-import io.flotilla.engine.worker.Control;
-import io.flotilla.engine.worker.Gauges;
-import io.flotilla.engine.worker.Inbox;
-import io.flotilla.engine.worker.Outbound;
-import io.flotilla.engine.worker.StartingReplicas;
-import io.flotilla.engine.worker.Timers;
-import io.flotilla.engine.worker.WorkerEvent;
-import io.flotilla.engine.runtime.CallbackExecutor;
-import io.flotilla.replica.Replica;
-import io.flotilla.replica.ReplicaHandle;
-import io.flotilla.replica.SleepState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -173,7 +173,7 @@ public final class RequestRouter {
         Replica replica = groups.find(request.groupId());
         if (replica == null || replica.failure() != null) {
             dispatchWithoutReplica(request, replica);
-        } else if (replica.isRecovering()) {
+        } else if (replica.isInstalling()) {
             dispatchDuringInstall(request, replica);
         } else if (request instanceof ReadyRequest ready) {
             awaitReady(replica, ready);
@@ -235,7 +235,7 @@ public final class RequestRouter {
         if (request instanceof RoutedRequest<?> routed
                 && routed.routing() != Routing.LOCAL_ONLY
                 && !replica.leaderHost().isEmpty()
-                && !host.peers().pins().isOwn(replica.leaderHost())) {
+                && !host.peers().incarnations().isOwn(replica.leaderHost())) {
             forward(routed, replica.leaderHost(), replica.groupUid());
         } else {
             waitForLeader(request);
@@ -408,7 +408,7 @@ public final class RequestRouter {
         }
     }
 
-    public void onLookupResponse(HostMessage.GroupAt response, String fromHost) {
+    public void onLookupResponse(HostMessage.LeaderLookupResponse response, String fromHost) {
         onLookup(response.groupId(), lookup.onResponse(response, fromHost));
     }
 
@@ -434,7 +434,7 @@ public final class RequestRouter {
     /** Sends a routed request, a transfer or a chunk request to a host, once. */
     public void forward(Request request, String toHost, long groupUid) {
         long features = Forwarding.requiredFeatures(request);
-        if (features != 0 && host.peers().pins().lacksFeature(toHost, features)) {
+        if (features != 0 && host.peers().incarnations().lacksFeature(toHost, features)) {
             fail(request, RoutingErrors.olderRelease(toHost, request.groupId()));
             return;
         }
@@ -442,8 +442,9 @@ public final class RequestRouter {
         nextRequestId += 1 << WORKER_BITS;
         table.add(FORWARDED, requestId, new Entry(request, toHost, null));
         HostRequest message = Forwarding.message(request, requestId, groupUid, timers.nowNs());
-        if (message instanceof HostRequest.CallHost && host.peers().pins().isOwn(toHost)) {
-            inbox.report(new WorkerEvent.OwnCall(message, toHost));
+        if (message instanceof HostRequest.CallHost
+                && host.peers().incarnations().isOwn(toHost)) {
+            inbox.post(new WorkerEvent.OwnCall(message, toHost));
         } else {
             outbound.send(toHost, message);
         }
@@ -483,7 +484,8 @@ public final class RequestRouter {
     public void onUnsent(LongArrayList requestIds) {
         List<Entry> unsent = new ArrayList<>(0);
         requestIds.forEachOrderedLong(requestId -> unsent.addAll(table.take(FORWARDED, requestId)));
-        unsent.forEach(entry -> fail(entry.request(), RoutingErrors.unsent(entry.request().groupId())));
+        unsent.forEach(entry ->
+                fail(entry.request(), RoutingErrors.unsent(entry.request().groupId())));
     }
 
     // ---- failures and deadlines -------------------------------------------------------------------------------------
@@ -531,7 +533,8 @@ public final class RequestRouter {
         transfers.removeFinished();
         while (table.count(TRANSFER_QUEUED) > 0 && transfers.hasCapacity()) {
             long position = table.keyAfter(TRANSFER_QUEUED, Long.MIN_VALUE);
-            Request request = Objects.requireNonNull(table.first(TRANSFER_QUEUED, position)).request();
+            Request request = Objects.requireNonNull(table.first(TRANSFER_QUEUED, position))
+                    .request();
             if (isExpired(request)) {
                 return; // the next poll fails it
             }

@@ -92,7 +92,7 @@ public final class SnapshotFetcher {
     private void begin(Replica replica, SnapshotOffer offer, String fromHost, Consumer<Download> fetch) {
         Download known = byGroup.get(offer.groupId());
         if (!groups.isHere(replica)
-                || replica.isRecovering()
+                || replica.isInstalling()
                 || (known != null && (known.isUnderWay() || known.isPausing(timers.nowNs())))
                 || !transfers.taken().take(slotOf(replica), timers.nowNs())) {
             return;
@@ -155,7 +155,7 @@ public final class SnapshotFetcher {
         } catch (RuntimeException e) { // a storage of the user's
             failure = new IOException(e);
         }
-        inbox.report(new WorkerEvent.PartStored(download, failure));
+        inbox.post(new WorkerEvent.ChunkStored(download, failure));
     }
 
     /** A part is on disk, or is not. */
@@ -181,7 +181,7 @@ public final class SnapshotFetcher {
     private void onWhole(Download download, SnapshotHeader header) {
         Replica replica = download.replica;
         SnapshotOffer offer = download.offer();
-        String stranger = strangerTo(replica, offer, header);
+        String stranger = headerMismatch(replica, offer, header);
         if (stranger != null) {
             LOG.error("{} received a snapshot that is {}: {}", replica.key(), stranger, header);
             rest(download, true, "the snapshot was " + stranger);
@@ -207,7 +207,7 @@ public final class SnapshotFetcher {
         }
     }
 
-    private static @Nullable String strangerTo(Replica replica, SnapshotOffer offer, SnapshotHeader header) {
+    private static @Nullable String headerMismatch(Replica replica, SnapshotOffer offer, SnapshotHeader header) {
         if (header.groupId() != replica.key().groupId() || header.groupUid() != replica.groupUid()) {
             return "for another group";
         } else if (header.kindCode() != replica.handle().machine().kind().code()) {
@@ -229,7 +229,7 @@ public final class SnapshotFetcher {
     }
 
     /** Lets go of what nobody goes on with. */
-    public void lookAround() {
+    public void runHousekeeping() {
         for (Download download : new ArrayList<>(byGroup.values())) {
             if (!download.isUnderWay() && (download.restsForNs(timers.nowNs()) > REST_NS || !isNeeded(download))) {
                 forget(download);

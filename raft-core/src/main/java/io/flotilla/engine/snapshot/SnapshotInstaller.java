@@ -1,16 +1,16 @@
 package io.flotilla.engine.snapshot;
 
-import io.flotilla.engine.routing.RequestRouter;
-import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.log.PendingWrites;
+import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogStart;
 import io.flotilla.model.LogWrite;
@@ -89,7 +89,7 @@ public final class SnapshotInstaller {
     private final StartingReplicas starting;
     private final PendingWrites writes;
     private final ReplicaServices services;
-    private final SnapshotSaves saves;
+    private final SnapshotScheduler saves;
     private final Caretakers caretakers;
     private final RequestRouter router;
     private final TreeMap<Long, Install> byGroup = new TreeMap<>();
@@ -101,7 +101,7 @@ public final class SnapshotInstaller {
             StartingReplicas starting,
             PendingWrites writes,
             ReplicaServices services,
-            SnapshotSaves saves,
+            SnapshotScheduler saves,
             Caretakers caretakers,
             RequestRouter router) {
         this.transfers = transfers;
@@ -237,7 +237,7 @@ public final class SnapshotInstaller {
     }
 
     /** Tries again what is due. */
-    public void lookAround(long nowNs) {
+    public void runHousekeeping(long nowNs) {
         for (Install install : byGroup.values()) {
             InitialState next = install.next;
             if (install.failed && next != null && nowNs - install.retryAtNs >= 0) {

@@ -2,7 +2,7 @@ package io.flotilla.engine.snapshot;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.codec.HostRequest.SnapshotPart;
+import io.flotilla.codec.HostRequest.SnapshotChunk;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.routing.ForwardedFailure;
@@ -59,7 +59,7 @@ public final class SnapshotSender {
     }
 
     /** A part that leaves later, so that the host keeps to its rate. */
-    private record Waiting(Upload upload, SnapshotPart part, long untilNs) {}
+    private record Waiting(Upload upload, SnapshotChunk part, long untilNs) {}
 
     private final SnapshotTransfers transfers;
     private final Inbox inbox;
@@ -76,7 +76,7 @@ public final class SnapshotSender {
     }
 
     /** True if that host has just got everything, and is given time to take it over. */
-    public boolean isTakingOver(Replica replica, String toHost) {
+    public boolean isInstallingSnapshot(Replica replica, String toHost) {
         for (Upload upload : uploads) {
             if (upload.isFor(replica, toHost) && upload.ended && timers.nowNs() - upload.usedNs < INSTALL_NS) {
                 return true;
@@ -101,7 +101,7 @@ public final class SnapshotSender {
     }
 
     /** Another host wants a part. */
-    public void accept(SnapshotPart part, String toHost, Replica replica) {
+    public void accept(SnapshotChunk part, String toHost, Replica replica) {
         Upload upload = find(part, toHost, replica);
         if (upload == null || part.offset() < 0) {
             refuse(part, toHost, replica.key() + " is not currently offering this snapshot");
@@ -125,7 +125,7 @@ public final class SnapshotSender {
         }
     }
 
-    private @Nullable Upload find(SnapshotPart part, String toHost, Replica replica) {
+    private @Nullable Upload find(SnapshotChunk part, String toHost, Replica replica) {
         Upload known = null;
         for (Upload upload : uploads) {
             known = upload.isFor(replica, toHost) ? upload : known;
@@ -154,20 +154,20 @@ public final class SnapshotSender {
                 .anyMatch(member -> member.hostId().equals(host));
     }
 
-    private static boolean isWanted(SnapshotRecord record, SnapshotPart part) {
+    private static boolean isWanted(SnapshotRecord record, SnapshotChunk part) {
         return record.index() == part.index() && record.checksum() == part.checksum();
     }
 
-    private int length(Upload upload, SnapshotPart part) {
+    private int length(Upload upload, SnapshotChunk part) {
         return (int) Math.min(transfers.rate().partBytes(), upload.record.length() - part.offset());
     }
 
     /** On a thread for files. */
-    private void send(Upload upload, SnapshotPart part) {
+    private void send(Upload upload, SnapshotChunk part) {
         try {
             byte[] bytes = upload.file.read(part.offset(), length(upload, part));
-            inbox.report(
-                    new WorkerEvent.Answer(upload.toHost, new HostResponse.SnapshotPartOk(part.requestId(), bytes)));
+            inbox.post(
+                    new WorkerEvent.Answer(upload.toHost, new HostResponse.SnapshotChunkOk(part.requestId(), bytes)));
         } catch (IOException | RuntimeException e) {
             onDamaged(upload, e);
             refuse(part, upload.toHost, upload.replica.key() + " cannot read its snapshot: " + e);
@@ -175,7 +175,7 @@ public final class SnapshotSender {
     }
 
     /** It came damaged, although frames are checked: the file here is looked at, which the next start may need as well. */
-    private void examine(Upload upload, SnapshotPart part) {
+    private void examine(Upload upload, SnapshotChunk part) {
         try {
             upload.file.verify(upload.record.checksum());
         } catch (IOException | RuntimeException e) {
@@ -186,12 +186,12 @@ public final class SnapshotSender {
 
     private void onDamaged(Upload upload, Exception cause) {
         LOG.error("{} snapshot is unusable; taking a new one: {}", upload.replica.key(), cause.toString());
-        inbox.report(new WorkerEvent.Damaged(upload.replica, upload.record));
+        inbox.post(new WorkerEvent.Damaged(upload.replica, upload.record));
     }
 
-    private void refuse(SnapshotPart part, String toHost, String words) {
+    private void refuse(SnapshotChunk part, String toHost, String words) {
         FlotillaException cause = new FlotillaException.Unavailable(Outcome.NOT_APPLIED, words, null);
-        inbox.report(new WorkerEvent.Answer(toHost, ForwardedFailure.toResponse(part.requestId(), cause)));
+        inbox.post(new WorkerEvent.Answer(toHost, ForwardedFailure.toResponse(part.requestId(), cause)));
     }
 
     /** A file cannot be used: nobody goes on with it. */
@@ -222,7 +222,7 @@ public final class SnapshotSender {
     }
 
     /** Lets go of files that nobody fetches any more. */
-    public void lookAround() {
+    public void runHousekeeping() {
         for (Upload upload : new ArrayList<>(uploads)) {
             if (timers.nowNs() - upload.usedNs > REST_NS || !groups.isHere(upload.replica)) {
                 end(upload);

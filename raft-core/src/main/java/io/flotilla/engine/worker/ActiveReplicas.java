@@ -7,7 +7,7 @@ import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
-import io.flotilla.raft.Backlog;
+import io.flotilla.raft.GaugeSink;
 import io.flotilla.raft.ProtocolError;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SleepState;
@@ -132,7 +132,7 @@ public final class ActiveReplicas {
 
     /** Stops the timers and heartbeats of an awake replica until its next input. */
     public void suspend(Replica replica, SleepState.Phase phase) {
-        act();
+        process();
         replica.publishStatus(timers.protocolNowNs());
         unlist(replica);
         replica.shrink();
@@ -160,7 +160,7 @@ public final class ActiveReplicas {
 
     /** Takes a replica out, so that it never acts again. Returns null if there is none. */
     public @Nullable Replica remove(long groupId) {
-        act(); // its pending writes must be issued, and it must not stay on the list of those that act later
+        process(); // its pending writes must be issued, and it must not stay on the list of those that act later
         Replica replica = byGroup.remove(groupId);
         if (replica != null) {
             lastFound = null;
@@ -251,19 +251,19 @@ public final class ActiveReplicas {
         return !touched.isEmpty();
     }
 
-    /** Calls {@link #act} early if many replicas are awake, while those that have had an input are still in the cache. */
-    public void actIfMany() {
+    /** Calls {@link #process} early if many replicas are awake, while those that have had an input are still in the cache. */
+    public void processIfMany() {
         if (touched.size() >= cachedReplicas && replicas.size() > manyAwake) {
-            act();
+            process();
         }
     }
 
     /** Those that were given something act on it. */
-    public void act() {
+    public void process() {
         for (int i = 0; i < touched.size(); i++) {
             Replica replica = touched.get(i);
-            guarded(replica, replica, (r, same, now) -> r.act(now));
-            admission.onActed(replica);
+            guarded(replica, replica, (r, same, now) -> r.process(now));
+            admission.onProcessed(replica);
             countMemory(replica);
             reschedule(replica);
         }
@@ -324,9 +324,9 @@ public final class ActiveReplicas {
     }
 
     /** None takes part any more, for a reason that is not theirs. */
-    public void takeOutAll(String reason) {
+    public void disableAll(String reason) {
         for (Replica replica : all()) {
-            replica.takeOut(reason, null);
+            replica.disable(reason, null);
         }
     }
 
@@ -353,17 +353,17 @@ public final class ActiveReplicas {
     }
 
     /** Adds the pending work of the awake replicas. If many are awake, it is estimated from a sample of bounded size. */
-    public void tell(Gauges gauges) {
+    public void reportGauges(Gauges gauges) {
         int stride = Math.max(1, (replicas.size() + manyAwake - 1) / manyAwake);
         gauges.add("log_memory_bytes", memory.heldBytes() + memory.readBytes());
-        Backlog load = (name, amount) -> gauges.add(name, stride * amount);
+        GaugeSink load = (name, amount) -> gauges.add(name, stride * amount);
         for (int i = Math.floorMod(sampleStart++, stride); i < replicas.size(); i += stride) {
             Replica replica = replicas.get(i);
             if (replica.failure() == null) {
                 load.add("groups_with_callers", replica.callers().isEmpty() ? 0 : 1);
                 load.add("reads_waiting", replica.callers().waitingReads());
                 load.add("proposal_bytes", replica.handle().uncommittedBytes());
-                replica.raft().tell(load);
+                replica.raft().reportGauges(load);
             }
         }
     }

@@ -125,12 +125,12 @@ public final class Admission {
         slots.take(replica);
     }
 
-    void onActed(Replica replica) {
+    void onProcessed(Replica replica) {
         slots.freeIfDone(replica);
     }
 
     /** Expires slots and updates the limit of the inbox. Call at the start of each iteration. */
-    public void beginTurn(int replicas) {
+    public void beginIteration(int replicas) {
         slots.expire();
         long elapsedNs = timers.nowNs() - periodStartNs;
         if (elapsedNs < PERIOD_NS) {
@@ -147,7 +147,7 @@ public final class Admission {
     }
 
     /** Takes over the requests that have to wait. Call after the last {@link #take} of an iteration. */
-    public void endTurn() {
+    public void endIteration() {
         // With free slots, what is in the inbox has only just arrived, and the next iteration takes it.
         while ((inProgress() >= maxInProgress || !backlog.isEmpty()) && backlog.size() < MAX_QUEUE) {
             Request request = receive();

@@ -15,7 +15,7 @@ public record ApplyWork(ApplyTask task, Inbox owner) implements GroupWork {
     @Override
     public void run() {
         task.run();
-        owner.report(new WorkerEvent.Applied(task));
+        owner.post(new WorkerEvent.Applied(task));
     }
 
     @Override

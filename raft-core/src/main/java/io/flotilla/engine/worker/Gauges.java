@@ -1,12 +1,12 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.raft.Backlog;
+import io.flotilla.raft.GaugeSink;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Gauges of a step worker's pending work, published about once a second. Written by the worker, read by any thread. */
-public final class Gauges implements Backlog {
+public final class Gauges implements GaugeSink {
     private TreeMap<String, Long> sum = new TreeMap<>();
     private volatile SortedMap<String, Long> published = Collections.emptySortedMap();
 

@@ -1,7 +1,7 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.codec.GroupCall;
 import io.flotilla.FlotillaException;
+import io.flotilla.codec.GroupCall;
 import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;

@@ -1,10 +1,10 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.request.GroupCallRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.engine.runtime.AgentHandle;
 import io.flotilla.model.MemoryBudget;
+import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
@@ -25,7 +25,7 @@ public final class Inbox {
     private static final long MAX_NETWORK_BYTES = 64L << 20;
     private static final int REQUEST_CAPACITY = 1 << 17;
 
-    private final ManyToOneConcurrentLinkedQueue<WorkerEvent> reports = new ManyToOneConcurrentLinkedQueue<>();
+    private final ManyToOneConcurrentLinkedQueue<WorkerEvent> events = new ManyToOneConcurrentLinkedQueue<>();
     private final ManyToOneConcurrentLinkedQueue<Control> controls = new ManyToOneConcurrentLinkedQueue<>();
     private final ManyToOneConcurrentArrayQueue<InboundBatch> network =
             new ManyToOneConcurrentArrayQueue<>(NETWORK_CAPACITY);
@@ -89,17 +89,17 @@ public final class Inbox {
     }
 
     /** Adds an order of the host, which is answered in any case. */
-    public void order(Control control) {
+    public void submit(Control control) {
         controls.add(control);
         worker.wake(); // a full fence, as for requests
         FlotillaException cause = ended;
         if (cause != null) {
-            refuseOrders(cause);
+            refuseControls(cause);
         }
     }
 
-    public void report(WorkerEvent report) {
-        reports.add(report);
+    public void post(WorkerEvent report) {
+        events.add(report);
         worker.wake();
     }
 
@@ -119,11 +119,11 @@ public final class Inbox {
     // ---- the worker takes -------------------------------------------------------------------------------------------
 
     /** The next report; null if none waits, as for the others. */
-    public @Nullable WorkerEvent takeReport() {
-        return reports.poll();
+    public @Nullable WorkerEvent takeEvent() {
+        return events.poll();
     }
 
-    public @Nullable Control takeOrder() {
+    public @Nullable Control takeControl() {
         return controls.poll();
     }
 
@@ -157,7 +157,7 @@ public final class Inbox {
     public void end(FlotillaException cause) {
         ended = cause;
         refuseRequests(cause);
-        refuseOrders(cause);
+        refuseControls(cause);
     }
 
     /** Answers what waits when no turn will. What is added meanwhile is seen here, or whoever adds it sees {@link #ended}. */
@@ -172,7 +172,7 @@ public final class Inbox {
         }
     }
 
-    private void refuseOrders(FlotillaException cause) {
+    private void refuseControls(FlotillaException cause) {
         synchronized (controls) {
             while (!controls.isEmpty()) {
                 Control control = controls.poll();

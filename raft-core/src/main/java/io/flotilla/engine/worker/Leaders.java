@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 public final class Leaders {
     private static final Logger LOG = LoggerFactory.getLogger(Leaders.class);
     private static final LocalInput HEARTBEAT_DUE = new LocalInput.HeartbeatDue();
-    private static final LocalInput RESIGN = new LocalInput.Resign();
+    private static final LocalInput RESIGN = new LocalInput.StepDown();
     /** So long, and two election timeouts, a store may be silent until its leaders have had their chance to hand over. */
     private static final long RESIGN_NS = 7_000_000_000L;
 
@@ -124,14 +124,14 @@ public final class Leaders {
     }
 
     private boolean isDue(Replica leader, Heartbeats kind) {
-        return neededBy(leader) == kind && !leader.isResting(timers.nowNs(), sendsFewer);
+        return neededBy(leader) == kind && !leader.isHeartbeatDeferred(timers.nowNs(), sendsFewer);
     }
 
     private void sendRound(Replica leader) {
         groups.input(leader, HEARTBEAT_DUE);
         leader.roundNs = timers.protocolNowNs();
         // Only a whole timeout of silence starts an election, so an idle leader sends three rounds in that time.
-        leader.rest(timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs());
+        leader.deferHeartbeat(timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs());
         groups.policy().onHeartbeat(leader);
     }
 
@@ -156,7 +156,7 @@ public final class Leaders {
     public void recordStores(Replica leader, PeerIncarnations peers) {
         Membership membership = leader.raft().membership();
         if (membership.isChanging() || !membership.learners().isEmpty()) {
-            groups.input(leader, new LocalInput.StoresMet(peers.storesFor(leader.raft(), membership)));
+            groups.input(leader, new LocalInput.StoresKnown(peers.storesFor(leader.raft(), membership)));
         }
     }
 
@@ -177,7 +177,7 @@ public final class Leaders {
      * store, and with their heartbeats they keep others from leading. Whoever cannot be succeeded in order, because the
      * others lack entries that only this store has, resigns; the others elect one of themselves.
      */
-    void leaveForStore(long silentNs, long now, Predicate<String> awaitsStore) {
+    void stepDownOnStoreStall(long silentNs, long now, Predicate<String> awaitsStore) {
         if (handOver(now)) {
             LOG.warn(
                     "the log store has stalled for {} ms; transferring leadership to other hosts",

@@ -62,12 +62,12 @@ public final class Outbound {
     }
 
     /** What is written from now on, by this thread, leaves with the next {@link #flush}. */
-    public void beginTurn() {
+    public void beginIteration() {
         writing = Thread.currentThread();
     }
 
     /** True on the worker's thread while what is written leaves with this turn. Any thread. */
-    public boolean isInTurn() {
+    public boolean isInIteration() {
         return writing == Thread.currentThread();
     }
 

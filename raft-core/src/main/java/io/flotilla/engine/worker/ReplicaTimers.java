@@ -37,7 +37,7 @@ final class ReplicaTimers {
      * A long iteration stops protocol time. The timers that wait for it would then fire again in the next iteration, and
      * make that one long too.
      */
-    private static final int TIMERS_PER_TURN = 2048;
+    private static final int TIMERS_PER_ITERATION = 2048;
 
     private final Timers timers;
     private final ActiveReplicas groups;
@@ -159,7 +159,7 @@ final class ReplicaTimers {
                 fired.add((Replica) owner);
             });
         }
-        int count = Math.min(fired.size(), TIMERS_PER_TURN);
+        int count = Math.min(fired.size(), TIMERS_PER_ITERATION);
         for (int i = 0; i < count; i++) {
             fire(fired.remove(), worker);
         }

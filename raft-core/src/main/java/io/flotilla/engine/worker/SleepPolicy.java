@@ -1,7 +1,7 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.request.Request;
 import io.flotilla.replica.Replica;
+import io.flotilla.request.Request;
 
 /** Decides when the replicas of a step worker are suspended. {@link ActiveReplicas} and its parts call it. */
 public interface SleepPolicy {

@@ -42,10 +42,10 @@ public final class Timers {
         void checkDeadlines();
 
         /** Looks for stuck user code and publishes gauges, about once a second. */
-        void lookAround();
+        void runHousekeeping();
 
         /** How long the log store has been stalled, in nanoseconds. */
-        long storeSilentNs();
+        long storeStallNs();
 
         /** Whether the messages of a host are dropped until the log store has recorded its restart. */
         boolean awaitsStore(String hostId);
@@ -69,7 +69,7 @@ public final class Timers {
     private long nowNs;
     private long protocolNowNs;
     private long lostNs;
-    private long lastTurnEndNs;
+    private long lastIterationNs;
     private long plannedNs;
     private long heartbeatAtNs;
     private long deadlinesAtNs;
@@ -84,7 +84,7 @@ public final class Timers {
         this.nowNs = nowNs;
         startNs = nowNs;
         protocolNowNs = nowNs;
-        lastTurnEndNs = nowNs;
+        lastIterationNs = nowNs;
         plannedNs = nowNs;
         heartbeatAtNs = nowNs;
         deadlinesAtNs = nowNs;
@@ -134,9 +134,9 @@ public final class Timers {
         }
     }
 
-    public void beginTurn(long turnNs) {
+    public void beginIteration(long turnNs) {
         nowNs = turnNs;
-        long lateNs = nowNs - Math.max(plannedNs, lastTurnEndNs);
+        long lateNs = nowNs - Math.max(plannedNs, lastIterationNs);
         if (lateNs > STALL_NS && plannedNs != Long.MAX_VALUE) {
             lostNs += lateNs;
         }
@@ -144,8 +144,8 @@ public final class Timers {
     }
 
     /** The turn that began at {@code nowNs} is over; unless {@link #nextDeadlineNs} is asked, the next follows at once. */
-    public void endTurn(long nowNs) {
-        lastTurnEndNs = nowNs;
+    public void endIteration(long nowNs) {
+        lastIterationNs = nowNs;
         plannedNs = nowNs;
     }
 
@@ -153,7 +153,7 @@ public final class Timers {
     public int run(Tasks worker, ActiveReplicas groups) {
         if (nowNs - heartbeatAtNs >= 0) {
             heartbeatAtNs = beatBefore(nowNs) + heartbeatPeriodNs;
-            worker.beat(worker.storeSilentNs() > STORE_TIMEOUT_NS);
+            worker.beat(worker.storeStallNs() > STORE_TIMEOUT_NS);
             groups.leaders().beat();
         }
         if (nowNs - deadlinesAtNs >= 0) {
@@ -164,10 +164,10 @@ public final class Timers {
         if (nowNs - statusAtNs >= 0) {
             savedBytes = isCompactionPeriod() ? 0 : savedBytes;
             statusAtNs = statusAfter(nowNs);
-            worker.lookAround();
-            long silentNs = worker.storeSilentNs();
+            worker.runHousekeeping();
+            long silentNs = worker.storeStallNs();
             if (silentNs > STORE_TIMEOUT_NS) {
-                groups.leaders().leaveForStore(silentNs, protocolNowNs, worker::awaitsStore);
+                groups.leaders().stepDownOnStoreStall(silentNs, protocolNowNs, worker::awaitsStore);
             }
         }
         if (savedBytes >= COMPACTION_BYTES && nowNs - compactedAtNs >= COMPACTION_PAUSE_NS) {

@@ -1,14 +1,14 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Message;
 import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
-import io.flotilla.replica.SaveTask;
+import io.flotilla.replica.SnapshotTask;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,28 +22,28 @@ public sealed interface WorkerEvent {
     record Fenced(String reason) implements WorkerEvent {}
 
     /** The host takes no part any more, for a reason that is not the log store's. */
-    record TakenOut(String reason) implements WorkerEvent {}
+    record HostDisabled(String reason) implements WorkerEvent {}
 
     /** Apply work came back. */
     record Applied(ApplyTask task) implements WorkerEvent {}
 
     /** The state that is saved is captured. */
-    record Captured(SaveTask task) implements WorkerEvent {}
+    record Captured(SnapshotTask task) implements WorkerEvent {}
 
     /** A save has ended, well or not. */
-    record Saved(SaveWork work) implements WorkerEvent {}
+    record Saved(SnapshotWork work) implements WorkerEvent {}
 
     /** A leader offers a snapshot to a replica here. */
     record Offered(Replica replica, Message.SnapshotOffer offer, String fromHost) implements WorkerEvent {}
 
     /** A part of a snapshot that is fetched is on disk, or {@code failure} says why not. */
-    record PartStored(Download download, @Nullable IOException failure) implements WorkerEvent {}
+    record ChunkStored(Download download, @Nullable IOException failure) implements WorkerEvent {}
 
     /** A snapshot of a replica here is damaged. */
     record Damaged(Replica replica, SnapshotRecord snapshot) implements WorkerEvent {}
 
     /** A snapshot thread is free. */
-    record SaveOver() implements WorkerEvent {}
+    record SnapshotThreadFreed() implements WorkerEvent {}
 
     /** A range was read; {@code failure} says why not. */
     record Range(
@@ -54,16 +54,16 @@ public sealed interface WorkerEvent {
             @Nullable String failure) implements WorkerEvent {}
 
     /** A host has another group of the same number. */
-    record Other(HostMessage.OtherGroup group, String fromHost) implements WorkerEvent {}
+    record Other(HostMessage.BootstrapConflict group, String fromHost) implements WorkerEvent {}
 
     /** A replica on another host hears nobody. */
-    record Orphaned(HostMessage.Orphan orphan, String fromHost) implements WorkerEvent {}
+    record Orphaned(HostMessage.RemovalQuery orphan, String fromHost) implements WorkerEvent {}
 
     /** A host that has no replica of a group asks where that is led. */
     record Wanted(long groupId, String fromHost) implements WorkerEvent {}
 
     /** A host says where a group is led. */
-    record Located(HostMessage.GroupAt at, String fromHost) implements WorkerEvent {}
+    record Located(HostMessage.LeaderLookupResponse at, String fromHost) implements WorkerEvent {}
 
     /** Nothing reaches that host now. */
     record Unreachable(String hostId) implements WorkerEvent {}
@@ -75,7 +75,7 @@ public sealed interface WorkerEvent {
     record AnswersLost(String hostId) implements WorkerEvent {}
 
     /** That host is to be told something. */
-    record Tell(String hostId, HostMessage message) implements WorkerEvent {}
+    record SendHostMessage(String hostId, HostMessage message) implements WorkerEvent {}
 
     /** This host calls one of its own services. */
     record OwnCall(HostRequest request, String hostId) implements WorkerEvent {}

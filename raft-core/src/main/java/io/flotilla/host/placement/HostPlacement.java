@@ -76,7 +76,7 @@ public final class HostPlacement implements Placement {
     private CompletableFuture<byte[]> report(ByteBuffer request) {
         String failure = host.engine.failure();
         if (failure != null) {
-            throw ReplicaStarter.takesNoPart(self, failure);
+            throw ReplicaStarter.hostDisabledError(self, failure);
         }
         long version = request.getLong();
         if (version != 0) {

@@ -70,7 +70,7 @@ final class HostReport {
         Engine engine = host.engine;
         Collection<ReplicaHandle> replicas = host.replicas.all();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        KnownStores stores = engine.pins().stores();
+        KnownStores stores = engine.incarnations().stores();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeBoolean(engine.acceptsLeaders());
             Iterator<ReplicaHandle> rest = replicas.iterator();
@@ -78,7 +78,7 @@ final class HostReport {
                 ReplicaHandle handle = rest.next();
                 if (handle.config().groupId() >= firstGroup && !handle.isRemoved()) {
                     out.writeBoolean(true);
-                    writeRow(out, handle.info(), engine.pins(), stores);
+                    writeRow(out, handle.info(), engine.incarnations(), stores);
                 }
             }
             out.writeBoolean(false);
@@ -94,7 +94,7 @@ final class HostReport {
 
     private static void writeProblems(DataOutputStream out, HostAssembly host, Collection<ReplicaHandle> replicas)
             throws IOException {
-        boolean stalled = host.engine.commitUnderWayMs() >= HostStatus.SLOW_COMMIT_MS;
+        boolean stalled = host.engine.pendingWriteAgeMs() >= HostStatus.SLOW_COMMIT_MS;
         out.writeUTF(host.engine.isStoreFull() ? "the disk is full" : stalled ? "the log store has stalled" : "");
         List<Long> stopped = host.groups.stopped(ClusterView.Host.MAX_STOPPED_GROUPS);
         out.writeInt(stopped.size());
@@ -111,7 +111,7 @@ final class HostReport {
             boolean learner = status.role().equals("learner");
             String snapshotFailure = handle.snapshotFailure();
             if (status.hasFailed() || handle.isStuck() || (learner && !status.isReady())) {
-                problems.put(handle.config().groupId(), handle.words());
+                problems.put(handle.config().groupId(), handle.statusText());
             } else if (snapshotFailure != null && learner) {
                 problems.put(handle.config().groupId(), snapshotFailure);
             } else if (snapshotFailure != null

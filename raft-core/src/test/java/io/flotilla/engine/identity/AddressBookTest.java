@@ -74,7 +74,7 @@ class AddressBookTest {
     }
 
     private boolean met(String host, String address) {
-        return book.onMet(from(host, address, 5, 1));
+        return book.onHandshake(from(host, address, 5, 1));
     }
 
     private static Membership membership(String... hostsAndAddresses) {
@@ -105,7 +105,7 @@ class AddressBookTest {
         assertThat(met("h2", "said:2")).isFalse();
         book.onMembership(membership("h2", "told:2"));
         book.onMembership(membership("h2", ""));
-        book.tell(Map.of("h2", "told:2"));
+        book.setConfiguredAddresses(Map.of("h2", "told:2"));
         assertThat(transport.given).hasSize(before);
     }
 
@@ -113,11 +113,11 @@ class AddressBookTest {
     void aNewWordOfTheUserTakesThePlaceOfWhatWasLearned() {
         book.onMembership(membership("h2", "member:2", "h3", "member:3"));
         met("h2", "said:2");
-        book.tell(Map.of("h2", "told:22"));
+        book.setConfiguredAddresses(Map.of("h2", "told:22"));
         assertThat(transport.last()).isEqualTo(Map.of("h2", List.of("told:22"), "h3", List.of("member:3")));
         assertThat(met("h2", "said:2")).as("it says so still").isTrue();
         assertThat(transport.last()).containsEntry("h2", List.of("said:2", "told:22"));
-        book.tell(Map.of("h2", "told:22", "h3", "told:3"));
+        book.setConfiguredAddresses(Map.of("h2", "told:22", "h3", "told:3"));
         assertThat(transport.last())
                 .as("what is said again is no new word")
                 .isEqualTo(Map.of("h2", List.of("said:2", "told:22"), "h3", List.of("told:3")));
@@ -127,7 +127,8 @@ class AddressBookTest {
     void aBookThatTheTransportRefusesChangesNothing() {
         met("h2", "said:2");
         Map<String, String> before = book.addresses();
-        assertThatThrownBy(() -> book.tell(Map.of("h2", "forbidden:1"))).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> book.setConfiguredAddresses(Map.of("h2", "forbidden:1")))
+                .isInstanceOf(IllegalArgumentException.class);
         assertThat(book.addresses()).isEqualTo(before);
         met("h3", "said:3");
         assertThat(transport.last()).containsEntry("h2", List.of("said:2", "told:2"));
@@ -135,10 +136,10 @@ class AddressBookTest {
 
     @Test
     void theNewestOpeningOfAStoreIsBelieved() {
-        assertThat(book.onMet(from("h2", "new:2", 5, 8))).isTrue();
-        assertThat(book.onMet(from("h2", "late:2", 5, 7))).isFalse();
+        assertThat(book.onHandshake(from("h2", "new:2", 5, 8))).isTrue();
+        assertThat(book.onHandshake(from("h2", "late:2", 5, 7))).isFalse();
         assertThat(book.addresses()).containsEntry("h2", "new:2");
-        assertThat(book.onMet(from("h2", "other-store:2", 6, 1))).isTrue();
+        assertThat(book.onHandshake(from("h2", "other-store:2", 6, 1))).isTrue();
         assertThat(book.addresses()).containsEntry("h2", "other-store:2");
     }
 
@@ -185,7 +186,7 @@ class AddressBookTest {
         assertThat(transport.last()).isEqualTo(Map.of("h2", List.of("h2:9", "told:2"), "h5", List.of("told:5")));
         again.onMembership(membership("h3", ""));
         assertThat(transport.last()).containsEntry("h3", List.of("h3:9")).doesNotContainKey("h4");
-        again.onMet(from("h4", "", 5, 1));
+        again.onHandshake(from("h4", "", 5, 1));
         assertThat(transport.last()).containsEntry("h4", List.of("h4:9"));
     }
 

@@ -56,12 +56,13 @@ class OutboundTest {
     /** Whoever else completes a request, or this thread between its turns, has to wake the worker to send the answer. */
     @Test
     void onlyTheWorkersThreadIsInItsTurnAndOnlyUntilTheFlush() {
-        assertThat(outbound.isInTurn()).isFalse();
-        outbound.beginTurn();
-        assertThat(outbound.isInTurn()).isTrue();
-        assertThat(CompletableFuture.supplyAsync(outbound::isInTurn).join()).isFalse();
+        assertThat(outbound.isInIteration()).isFalse();
+        outbound.beginIteration();
+        assertThat(outbound.isInIteration()).isTrue();
+        assertThat(CompletableFuture.supplyAsync(outbound::isInIteration).join())
+                .isFalse();
         outbound.flush();
-        assertThat(outbound.isInTurn()).isFalse();
+        assertThat(outbound.isInIteration()).isFalse();
     }
 
     @Test

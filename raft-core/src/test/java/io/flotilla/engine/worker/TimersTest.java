@@ -31,7 +31,7 @@ final class TimersTest {
     }
 
     private void turn(long nowNs) {
-        timers.beginTurn(nowNs);
-        timers.endTurn(nowNs);
+        timers.beginIteration(nowNs);
+        timers.endIteration(nowNs);
     }
 }

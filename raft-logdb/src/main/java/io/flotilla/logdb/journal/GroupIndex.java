@@ -81,7 +81,7 @@ final class GroupIndex {
     }
 
     /** True if a replica is known that does not exist: any longer, or before the batch that is being saved. The writer's thread. */
-    boolean remembersTheDead() {
+    boolean hasTombstones() {
         return notAlive > 0;
     }
 
@@ -109,7 +109,7 @@ final class GroupIndex {
                 publish(plan, from, to, written.get(i), chunks);
                 from = to;
             }
-            for (int i = 0; plan.hasSilent() && i < plan.touchedCount(); i++) {
+            for (int i = 0; plan.hasStateOnlyChanges() && i < plan.touchedCount(); i++) {
                 StagedLog staged = staged(plan.touched(i));
                 if (staged.newest < 0) {
                     publish(plan.touched(i), staged, chunks);

@@ -57,7 +57,7 @@ final class Journal {
             new ManyToManyConcurrentArrayQueue<>(MAX_IDLE_READERS);
 
     private final StateRecord state = new StateRecord();
-    private final StoreSum sum;
+    private final StoreChecksum sum;
     private final List<Chunk> freed = new ArrayList<>();
     private final List<Chunk> written = new ArrayList<>();
     private final List<ReplicaLog> freedMentions = new ArrayList<>();
@@ -82,7 +82,7 @@ final class Journal {
         writer = new ChunkWriter(store, key);
         compactor = new Compactor(index, chunks, new ChunkReader(store.name(), key), effort);
         StoreHeader header = checkHeader();
-        sum = new StoreSum(header.sum());
+        sum = new StoreChecksum(header.sum());
         commitNumber = header.commit();
         Recovery recovery = new Recovery(store, index, chunks, key);
         recovery.run(sum.value());
@@ -154,7 +154,7 @@ final class Journal {
     StoredReplica recover(ReplicaKey replica, List<String> recordKeys) throws LogDbException {
         try (OrderedStore.Read txn = store.beginRead()) {
             return new StoredReplica(
-                    index.recover(replica), SmallRecords.read(txn, newKey(), recordKeys, store.name()));
+                    index.recover(replica), MetadataRecords.read(txn, newKey(), recordKeys, store.name()));
         }
     }
 
@@ -198,7 +198,7 @@ final class Journal {
 
     private void commit(WriteBatch batch) throws LogDbException {
         try {
-            SmallRecords.check(key, batch.records());
+            MetadataRecords.check(key, batch.records());
             plan.add(batch);
             plan.cut();
         } catch (IllegalArgumentException e) {
@@ -210,7 +210,7 @@ final class Journal {
                 sum.begin();
                 compactor.plan(txn, plan);
                 free(txn);
-                SmallRecords.write(txn, key, batch.records(), sum);
+                MetadataRecords.write(txn, key, batch.records(), sum);
                 writeChunks(txn);
                 writeStates(txn);
                 writeHeader(txn, sum.value());
@@ -251,7 +251,7 @@ final class Journal {
         long bytes = 0;
         Chunk chunk = chunks.firstDead();
         while (chunk != null && freed.size() < maxChunks && bytes < maxBytes) {
-            if (index.remembersTheDead()) {
+            if (index.hasTombstones()) {
                 noteMentions(chunk);
             }
             for (int i = 0; i < chunk.values; i++) {

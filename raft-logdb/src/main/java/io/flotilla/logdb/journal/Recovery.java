@@ -60,7 +60,7 @@ final class Recovery {
     private final UnsafeBuffer key;
 
     /** Of the values found so far. */
-    private final StoreSum sum = new StoreSum(0);
+    private final StoreChecksum sum = new StoreChecksum(0);
 
     private final Map<ReplicaLog, List<Found>> blocks = new HashMap<>();
 
@@ -161,7 +161,7 @@ final class Recovery {
     private void small(DirectBuffer found, DirectBuffer value) throws LogDbException {
         byte[] name = new byte[found.capacity() - 1];
         found.getBytes(1, name);
-        byte[] content = SmallRecords.content(name, value, store.name());
+        byte[] content = MetadataRecords.content(name, value, store.name());
         sum.add(JournalLayout.SMALL_KEY, value.getInt(0, LE));
         records.put(new String(name, StandardCharsets.UTF_8), content);
     }

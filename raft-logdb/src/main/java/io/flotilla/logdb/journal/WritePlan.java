@@ -30,7 +30,7 @@ final class WritePlan {
     private int recordCount;
 
     /** Touched replicas that a record speaks of. */
-    private int spokenOf;
+    private int replicasWithRecords;
 
     private boolean changesStates;
     /** The most that the open chunk may come to. */
@@ -119,8 +119,8 @@ final class WritePlan {
     }
 
     /** True if a replica is touched of which no record speaks: its state alone changes, or nothing. */
-    boolean hasSilent() {
-        return spokenOf < touched.size();
+    boolean hasStateOnlyChanges() {
+        return replicasWithRecords < touched.size();
     }
 
     /** True if the state of a replica is written or removed. */
@@ -153,7 +153,7 @@ final class WritePlan {
         touched.clear();
         chunkEnds.clear();
         recordCount = 0;
-        spokenOf = 0;
+        replicasWithRecords = 0;
         changesStates = false;
         openChunkBytes = 0;
         blockBytes = 0;
@@ -278,7 +278,7 @@ final class WritePlan {
         record.baseTerm = staged.baseTerm;
         record.commit = staged.commit;
         if (staged.newest < 0) {
-            spokenOf++;
+            replicasWithRecords++;
         }
         staged.newest = recordCount;
         place(record, ownChunk);

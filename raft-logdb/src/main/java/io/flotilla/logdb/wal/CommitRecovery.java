@@ -25,14 +25,14 @@ final class CommitRecovery {
     private record Found(CommitRecord record, int file, ByteBuffer content) {}
 
     private final OrderedStore behind;
-    private final CommitFiles files;
+    private final WalFiles files;
     private final MutableDirectBuffer scratch;
 
     /** By number: those that the store behind does not have. */
     private final TreeMap<Long, Found> found = new TreeMap<>();
 
     /** @param scratch for keys, in memory that the store can take them from */
-    CommitRecovery(OrderedStore behind, CommitFiles files, MutableDirectBuffer scratch) {
+    CommitRecovery(OrderedStore behind, WalFiles files, MutableDirectBuffer scratch) {
         this.behind = behind;
         this.files = files;
         this.scratch = scratch;

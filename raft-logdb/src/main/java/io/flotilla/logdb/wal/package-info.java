@@ -1,6 +1,6 @@
 /**
  * Internal: a write-ahead log (WAL) in front of an ordered store. Its files are called commit files in the code.
- * Start at {@code CommitFileStore}.
+ * Start at {@code WalStore}.
  */
 @NullMarked
 package io.flotilla.logdb.wal;

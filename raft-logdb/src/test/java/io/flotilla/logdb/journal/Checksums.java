@@ -33,7 +33,7 @@ final class Checksums {
             case JournalLayout.SMALL_KEY -> {
                 if (value.length >= JournalLayout.SMALL_CONTENT) {
                     byte[] content = Arrays.copyOfRange(value, JournalLayout.SMALL_CONTENT, value.length);
-                    buffer.putInt(0, SmallRecords.crc(Arrays.copyOfRange(key, 1, key.length), content), LE);
+                    buffer.putInt(0, MetadataRecords.crc(Arrays.copyOfRange(key, 1, key.length), content), LE);
                 }
             }
             case JournalLayout.CHUNK_KEY -> repairChunk(value, buffer);
@@ -61,7 +61,7 @@ final class Checksums {
         if (header == null || header.length != JournalLayout.HEADER_LENGTH) {
             return;
         }
-        StoreSum sum = new StoreSum(0);
+        StoreChecksum sum = new StoreChecksum(0);
         content.forEach((key, value) -> add(sum, new UnsafeBuffer(key), new UnsafeBuffer(value)));
         byte[] repaired = header.clone();
         new UnsafeBuffer(repaired).putLong(JournalLayout.HEADER_SUM, sum.value(), LE);
@@ -69,7 +69,7 @@ final class Checksums {
         content.put(headerKey, repaired);
     }
 
-    private static void add(StoreSum sum, UnsafeBuffer key, UnsafeBuffer value) {
+    private static void add(StoreChecksum sum, UnsafeBuffer key, UnsafeBuffer value) {
         byte kind = key.getByte(0);
         if (kind == JournalLayout.STATE_KEY && value.capacity() == JournalLayout.STATE_LENGTH) {
             sum.add(kind, value.getInt(JournalLayout.STATE_CRC, LE));

@@ -6,10 +6,10 @@ import io.flotilla.logdb.store.InMemoryOrderedStore;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.StoreHeader;
 import io.flotilla.logdb.store.StoreTally;
-import io.flotilla.logdb.wal.CommitFileStore;
 import io.flotilla.logdb.wal.CommitRecord;
 import io.flotilla.logdb.wal.FiledDisk;
 import io.flotilla.logdb.wal.InMemoryCommitFiles;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.model.HardState;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
@@ -38,8 +38,7 @@ class FormatTest {
     private static final String GOLDEN = "format-v3.txt";
     private static final String GOLDEN_WITH_FILES = "format-v4.txt";
     private static final String FILE = "commits0";
-    private static final CommitFileStore.Limits LIMITS =
-            new CommitFileStore.Limits(1, 32 << 10, 80 << 10, Integer.MAX_VALUE);
+    private static final WalStore.Limits LIMITS = new WalStore.Limits(1, 32 << 10, 80 << 10, Integer.MAX_VALUE);
 
     private final InMemoryOrderedStore store = new InMemoryOrderedStore();
     private final FiledDisk disk = new FiledDisk(

@@ -2,9 +2,9 @@ package io.flotilla.logdb.journal;
 
 import io.flotilla.logdb.store.InMemoryOrderedStore;
 import io.flotilla.logdb.store.StoreTally;
-import io.flotilla.logdb.wal.CommitFileStore;
 import io.flotilla.logdb.wal.FiledDisk;
 import io.flotilla.logdb.wal.InMemoryCommitFiles;
+import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.testkit.InMemoryDisk.FailedSave;
@@ -29,10 +29,10 @@ final class JournalDisk implements LogDisk {
     private static final int LIES_ONE_IN = 50;
 
     /** Files that are hardly ever taken in, all the time, or never made. */
-    private static final List<CommitFileStore.Limits> LIMITS = List.of(
-            new CommitFileStore.Limits(4, 512 << 10, 192 << 10, 100 << 10),
-            new CommitFileStore.Limits(1, 64 << 10, 80 << 10, 8 << 10),
-            CommitFileStore.Limits.NO_FILES);
+    private static final List<WalStore.Limits> LIMITS = List.of(
+            new WalStore.Limits(4, 512 << 10, 192 << 10, 100 << 10),
+            new WalStore.Limits(1, 64 << 10, 80 << 10, 8 << 10),
+            WalStore.Limits.NO_FILES);
 
     private final FiledDisk disk;
     private @Nullable LogDb open;
@@ -42,7 +42,7 @@ final class JournalDisk implements LogDisk {
         InMemoryOrderedStore store = new InMemoryOrderedStore(chance, tally);
         store.turnBits(TURNS_ONE_IN);
         Compactor.Effort effort = EFFORTS.get(chance.nextInt(EFFORTS.size()));
-        CommitFileStore.Limits limits = LIMITS.get(chance.nextInt(LIMITS.size()));
+        WalStore.Limits limits = LIMITS.get(chance.nextInt(LIMITS.size()));
         InMemoryCommitFiles files = new InMemoryCommitFiles(chance, tally, limits.fileBytes());
         if (chance.nextBoolean()) {
             files.needRoomForEveryWrite();

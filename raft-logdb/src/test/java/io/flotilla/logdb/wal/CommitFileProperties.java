@@ -27,7 +27,7 @@ class CommitFileProperties {
         StoreSeeds.run(CommitFileProperties.class, drawn, seed -> {
             Random random = new Random(seed);
             Compactor.Effort effort = new Compactor.Effort(random.nextInt(200_000), 1 + random.nextInt(8_000));
-            CommitFileStore.Limits limits = new CommitFileStore.Limits(
+            WalStore.Limits limits = new WalStore.Limits(
                     1 + random.nextInt(4),
                     (4 + random.nextInt(30)) * CommitRecord.PAGE_BYTES,
                     80_000 + random.nextInt(100_000),

@@ -40,8 +40,8 @@ class CommitFileStoreTest {
     /** A record of one small entry takes a page: this many fit a file, and all are taken in at once. */
     private static final int PAGES = 8;
 
-    private static final CommitFileStore.Limits LIMITS =
-            new CommitFileStore.Limits(1, PAGES * CommitRecord.PAGE_BYTES, 80 << 10, Integer.MAX_VALUE);
+    private static final WalStore.Limits LIMITS =
+            new WalStore.Limits(1, PAGES * CommitRecord.PAGE_BYTES, 80 << 10, Integer.MAX_VALUE);
 
     private final StoreTally tally = new StoreTally();
     private boolean late;

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 public final class FiledDisk {
     public final InMemoryOrderedStore behind;
     public final InMemoryCommitFiles files;
-    private final CommitFileStore.Limits limits;
+    private final WalStore.Limits limits;
     private final Compactor.Effort effort;
 
     private final BooleanSupplier isLate;
@@ -23,7 +23,7 @@ public final class FiledDisk {
     public FiledDisk(
             InMemoryOrderedStore behind,
             InMemoryCommitFiles files,
-            CommitFileStore.Limits limits,
+            WalStore.Limits limits,
             Compactor.Effort effort,
             BooleanSupplier isLate) {
         this.isLate = isLate;
@@ -42,7 +42,7 @@ public final class FiledDisk {
     /** Opens the store with what is on the disk. */
     public LogDb open(Runnable onClose) throws LogDbException {
         background = new LateTask(isLate);
-        return new JournalLogDb(CommitFileStore.open(behind, files, background, limits), effort, onClose);
+        return new JournalLogDb(WalStore.open(behind, files, background, limits), effort, onClose);
     }
 
     /** The next save that comes as far as its commit fails, wherever that is; {@code kept} says whether it is there after all. */

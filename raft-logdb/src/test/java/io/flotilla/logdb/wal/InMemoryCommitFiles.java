@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Random;
 
 /** Commit files in memory that fail on command: what a record that was not flushed comes to is there, or torn. */
-public final class InMemoryCommitFiles implements CommitFiles {
+public final class InMemoryCommitFiles implements WalFiles {
     private static final int SECTOR = 512;
 
     private final Random random;

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Read transactions access only chunks, which are immutable, and metadata records. Other keys are read by the
  * writer, or during recovery when nothing is pending.
  */
-public final class CommitFileStore implements OrderedStore {
+public final class WalStore implements OrderedStore {
     /**
      * When what goes where.
      *
@@ -44,8 +44,8 @@ public final class CommitFileStore implements OrderedStore {
                 new Limits(Integer.MAX_VALUE, DEFAULT.fileBytes, DEFAULT.smallBytes, DEFAULT.takenBytes);
     }
 
-    private final OrderedStore behind;
-    private final CommitFiles files;
+    private final OrderedStore backingStore;
+    private final WalFiles files;
     private final Background background;
     private final Limits limits;
     private final ByteBuffer record;
@@ -89,8 +89,8 @@ public final class CommitFileStore implements OrderedStore {
     /** What readers of figures see of it. */
     private volatile long commitsInFiles;
 
-    private CommitFileStore(OrderedStore behind, CommitFiles files, Background background, Limits limits) {
-        this.behind = behind;
+    private WalStore(OrderedStore backingStore, WalFiles files, Background background, Limits limits) {
+        this.backingStore = backingStore;
         this.files = files;
         this.background = background;
         this.limits = limits;
@@ -102,9 +102,9 @@ public final class CommitFileStore implements OrderedStore {
      * Opens a store that belongs to this one from now on, as the files do; takes in what was in the files alone. The first commit goes behind: a record that was
      * torn when power failed may have its number, and is old from then on, whatever the disk makes of it later.
      */
-    public static CommitFileStore open(OrderedStore behind, CommitFiles files, Background background, Limits limits)
+    public static WalStore open(OrderedStore behind, WalFiles files, Background background, Limits limits)
             throws LogDbException {
-        CommitFileStore store = new CommitFileStore(behind, files, background, limits);
+        WalStore store = new WalStore(behind, files, background, limits);
         long fileId = new CommitRecovery(behind, files, store.scratch).run();
         store.madeId = fileId;
         store.fileId = fileId;
@@ -113,14 +113,14 @@ public final class CommitFileStore implements OrderedStore {
 
     @Override
     public String name() {
-        return behind.name();
+        return backingStore.name();
     }
 
     @Override
     public Read beginRead() throws LogDbException {
         checkUsable();
         PendingChanges now = waiting; // before the view behind, which then has at least what is missing here
-        Read view = behind.beginRead();
+        Read view = backingStore.beginRead();
         return now.isEmpty() ? view : new OverlayView(now, view);
     }
 
@@ -129,7 +129,7 @@ public final class CommitFileStore implements OrderedStore {
         checkUsable();
         if (inUse && !refused && bytes <= limits.smallBytes) {
             if (!hasRoom && waiting.isEmpty()) {
-                hasRoom = behind.reserve(roomNeeded(), false);
+                hasRoom = backingStore.reserve(roomNeeded(), false);
             }
             if (hasRoom) {
                 return new Small(makesSpace);
@@ -140,7 +140,7 @@ public final class CommitFileStore implements OrderedStore {
 
     @Override
     public boolean reserve(long bytes, boolean grows) throws LogDbException {
-        return behind.reserve(bytes, grows);
+        return backingStore.reserve(bytes, grows);
     }
 
     @Override
@@ -151,17 +151,17 @@ public final class CommitFileStore implements OrderedStore {
     @Override
     public long flushes(long commits) {
         long inFiles = Math.min(commits, commitsInFiles);
-        return inFiles + behind.flushes(commits - inFiles);
+        return inFiles + backingStore.flushes(commits - inFiles);
     }
 
     @Override
     public int room(int keyLength, int valueLength) {
-        return behind.room(keyLength, valueLength);
+        return backingStore.room(keyLength, valueLength);
     }
 
     @Override
     public long fileBytes() {
-        return behind.fileBytes() + (madeId == 0 ? 0 : (long) CommitFiles.COUNT * files.fileBytes());
+        return backingStore.fileBytes() + (madeId == 0 ? 0 : (long) WalFiles.COUNT * files.fileBytes());
     }
 
     @Override
@@ -169,19 +169,19 @@ public final class CommitFileStore implements OrderedStore {
         try {
             background.close();
         } finally {
-            behind.close();
+            backingStore.close();
             files.close();
         }
     }
 
     /** Begins a transaction of the store behind, with all that waits. */
     private Write beginBehind(long bytes, boolean makesSpace) throws LogDbException {
-        awaitTaken();
+        awaitCheckpoint();
         hasRoom = false;
         refused = true;
         fileId = madeId;
         PendingChanges now = waiting;
-        Write txn = behind.beginWrite(bytes + now.cost(), makesSpace);
+        Write txn = backingStore.beginWrite(bytes + now.cost(), makesSpace);
         if (now.isEmpty()) {
             return new Direct(txn);
         }
@@ -230,7 +230,7 @@ public final class CommitFileStore implements OrderedStore {
         try {
             files.write(file, position, record);
             files.flush(file);
-        } catch (CommitFiles.Full e) {
+        } catch (WalFiles.Full e) {
             return false;
         } catch (IOException e) {
             LogDbException fenced = new LogDbException(
@@ -245,7 +245,7 @@ public final class CommitFileStore implements OrderedStore {
         commitsInFiles = ++fileCommits;
         waiting.newer().addAll(changes);
         if (waiting.newer().cost() >= limits.takenBytes && waiting.older() == null) {
-            takeIn();
+            checkpoint();
         }
         return true;
     }
@@ -255,30 +255,30 @@ public final class CommitFileStore implements OrderedStore {
         if (position + bytes <= files.fileBytes()) {
             return true;
         }
-        awaitTaken();
+        awaitCheckpoint();
         if (waiting.older() != null) {
             return false;
         }
-        takeIn();
+        checkpoint();
         return true;
     }
 
     /** Lets the store behind take in what has gathered, while the other file fills: all in that one is taken in. */
-    private void takeIn() {
+    private void checkpoint() {
         Changes older = waiting.newer();
         waiting = new PendingChanges(older, new Changes());
         file = 1 - file;
         position = 0;
-        background.start(() -> takeIn(older));
+        background.start(() -> checkpoint(older));
     }
 
-    private void takeIn(Changes older) {
+    private void checkpoint(Changes older) {
         try {
-            try (Write txn = behind.beginWrite(older.cost(), true)) {
+            try (Write txn = backingStore.beginWrite(older.cost(), true)) {
                 older.applyTo(txn, scratch);
                 txn.commit();
             }
-            hasRoom = behind.reserve(roomNeeded(), true);
+            hasRoom = backingStore.reserve(roomNeeded(), true);
             waiting = new PendingChanges(null, waiting.newer()); // last: from here on the writer may write behind
         } catch (StoreFullException e) {
             hasRoom = false; // it stays where it is, and the next transaction goes behind with it
@@ -290,7 +290,7 @@ public final class CommitFileStore implements OrderedStore {
     }
 
     /** Returns when nobody else writes to the store behind. */
-    private void awaitTaken() throws LogDbException {
+    private void awaitCheckpoint() throws LogDbException {
         if (waiting.older() != null) {
             background.await();
         }
@@ -306,7 +306,7 @@ public final class CommitFileStore implements OrderedStore {
 
     /** For all that fits the files, and a quarter more for the pages that lead there. */
     private long roomNeeded() {
-        return (long) CommitFiles.COUNT * files.fileBytes() * 5 / 4;
+        return (long) WalFiles.COUNT * files.fileBytes() * 5 / 4;
     }
 
     /** A transaction for a file: kept in memory until its commit, which finds out whether it is as small as was said. */
@@ -334,7 +334,7 @@ public final class CommitFileStore implements OrderedStore {
             }
             Read present = view;
             if (present == null) {
-                present = behind.beginRead();
+                present = backingStore.beginRead();
                 view = present;
             }
             return present.get(key, keyLength);
@@ -372,7 +372,7 @@ public final class CommitFileStore implements OrderedStore {
             close();
             long bytes = CommitRecord.room(changes);
             boolean fits = bytes <= Math.min(record.capacity(), files.fileBytes());
-            if (fits && makeRoom(bytes) && CommitFileStore.this.append(changes)) {
+            if (fits && makeRoom(bytes) && WalStore.this.append(changes)) {
                 return;
             }
             try (Write txn = beginBehind(changes.cost(), makesSpace)) {

@@ -9,14 +9,14 @@ import java.util.concurrent.atomic.AtomicInteger;
  * The threads that take snapshots. A host runs at most one snapshot per thread, so an admitted snapshot starts
  * immediately and its group never waits for another. Thread safe.
  */
-public final class SaveThreads {
+public final class SnapshotThreads {
     /** Without a byte written for so long, a save counts as hanging: a large state may take its time. */
     private static final long STUCK_NS = 600_000_000_000L;
 
     private final ApplyPool pool;
     private final AtomicInteger free;
 
-    public SaveThreads(int count, Clock clock) {
+    public SnapshotThreads(int count, Clock clock) {
         this.pool = new ApplyPool("snapshot", count, STUCK_NS, clock);
         this.free = new AtomicInteger(count);
     }

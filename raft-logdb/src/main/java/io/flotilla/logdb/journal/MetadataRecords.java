@@ -15,8 +15,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /** Reads and writes metadata records: named byte arrays, each stored as one checksummed value. */
-final class SmallRecords {
-    private SmallRecords() {}
+final class MetadataRecords {
+    private MetadataRecords() {}
 
     /** Refuses keys that are too long. */
     static void check(MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes) {
@@ -27,7 +27,7 @@ final class SmallRecords {
 
     /** Writes and deletes, in order. */
     static void write(
-            OrderedStore.Write txn, MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes, StoreSum sum)
+            OrderedStore.Write txn, MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes, StoreChecksum sum)
             throws LogDbException {
         for (int i = 0; i < writes.size(); i++) {
             WriteBatch.RecordWrite write = writes.get(i);

@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The two fixed-size WAL files of a {@link CommitFileStore}, on disk or simulated. After an {@link IOException} from
+ * The two fixed-size WAL files of a {@link WalStore}, on disk or simulated. After an {@link IOException} from
  * {@link #write} or {@link #flush} their contents are unknown and neither is called again. {@link Full} invalidates
  * only the record being written. Used by one thread at a time.
  */
-public interface CommitFiles extends AutoCloseable {
+public interface WalFiles extends AutoCloseable {
     /** Number of the files. */
     int COUNT = 2;
 

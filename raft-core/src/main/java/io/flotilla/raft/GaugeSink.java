@@ -2,7 +2,7 @@ package io.flotilla.raft;
 
 /** Takes what waits somewhere, by name. Of the same name there may be more: it adds up. */
 @FunctionalInterface
-public interface Backlog {
+public interface GaugeSink {
     /**
      * So much of it waits.
      *

@@ -1,27 +1,27 @@
 package io.flotilla.engine.worker;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.ReplicaHandle;
-import io.flotilla.replica.SaveTask;
+import io.flotilla.replica.SnapshotTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A snapshot task that runs on a snapshot thread and then returns to the step worker that submitted it. */
-public final class SaveWork implements GroupWork {
-    private final SaveTask task;
-    private final SaveThreads threads;
+public final class SnapshotWork implements GroupWork {
+    private final SnapshotTask task;
+    private final SnapshotThreads threads;
     private final Inbox owner;
     /** The thread that was taken for it is another's. */
     private final AtomicBoolean given = new AtomicBoolean();
 
-    public SaveWork(SaveTask task, SaveThreads threads, Inbox owner) {
+    public SnapshotWork(SnapshotTask task, SnapshotThreads threads, Inbox owner) {
         this.task = task;
         this.threads = threads;
         this.owner = owner;
     }
 
-    public SaveTask task() {
+    public SnapshotTask task() {
         return task;
     }
 
@@ -32,8 +32,8 @@ public final class SaveWork implements GroupWork {
 
     @Override
     public void run() {
-        task.run(() -> owner.report(new WorkerEvent.Captured(task)));
-        owner.report(new WorkerEvent.Saved(this));
+        task.run(() -> owner.post(new WorkerEvent.Captured(task)));
+        owner.post(new WorkerEvent.Saved(this));
     }
 
     @Override

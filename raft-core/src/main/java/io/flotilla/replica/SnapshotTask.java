@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * One snapshot of a replica's machine on its way to a durable file. Made by the step worker, owned by a snapshot thread from hand-over to report, and by the
  * step worker again from then on.
  */
-public final class SaveTask {
+public final class SnapshotTask {
     private final Replica replica;
     private final SnapshotHeader header;
     private final SnapshotSaver saver;
@@ -25,7 +25,7 @@ public final class SaveTask {
     private long length;
     private @Nullable Throwable failure;
 
-    SaveTask(
+    SnapshotTask(
             Replica replica,
             SnapshotHeader header,
             SnapshotStorage storage,

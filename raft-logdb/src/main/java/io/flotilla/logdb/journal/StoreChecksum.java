@@ -10,14 +10,14 @@ import org.agrona.DirectBuffer;
  * An incremental checksum over all values, kept in the header. It detects missing, stale and resurrected values, which
  * their own checksums cannot. Owned by the writer thread.
  */
-final class StoreSum {
+final class StoreChecksum {
     /** Of what is committed. */
     private long committed;
 
     /** With what the transaction in preparation has changed so far. */
     private long next;
 
-    StoreSum(long committed) {
+    StoreChecksum(long committed) {
         this.committed = committed;
         next = committed;
     }

@@ -4,18 +4,18 @@ import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.log.PendingWrites;
-import io.flotilla.engine.runtime.SaveThreads;
+import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Counters;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.Inbox;
-import io.flotilla.engine.worker.SaveWork;
+import io.flotilla.engine.worker.SnapshotWork;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.LocalInput;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
-import io.flotilla.replica.SaveTask;
 import io.flotilla.replica.Scheduled.WorkList;
+import io.flotilla.replica.SnapshotTask;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.WriteBatch;
@@ -29,10 +29,10 @@ import org.slf4j.LoggerFactory;
  * Tracks the snapshots that one step worker's replicas are taking: writing on a snapshot thread, recording in the log
  * store, and deleting the previous file. Owned by the step worker.
  */
-public final class SnapshotSaves {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotSaves.class);
+public final class SnapshotScheduler {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotScheduler.class);
 
-    private final SaveThreads saveThreads;
+    private final SnapshotThreads saveThreads;
     private final SnapshotStorage snapshotStorage;
     private final Inbox inbox;
     private final ActiveReplicas groups;
@@ -44,8 +44,8 @@ public final class SnapshotSaves {
     /** Files that wait for a thread to delete them. */
     private final ArrayDeque<String> obsoleteFiles = new ArrayDeque<>(1);
 
-    public SnapshotSaves(
-            SaveThreads saveThreads,
+    public SnapshotScheduler(
+            SnapshotThreads saveThreads,
             SnapshotStorage snapshotStorage,
             Inbox inbox,
             ActiveReplicas groups,
@@ -71,19 +71,19 @@ public final class SnapshotSaves {
         return false;
     }
 
-    public void begin(SaveTask task) {
-        saveThreads.run(new SaveWork(task, saveThreads, inbox));
+    public void begin(SnapshotTask task) {
+        saveThreads.run(new SnapshotWork(task, saveThreads, inbox));
     }
 
     /** The state is captured: updates go on beside the rest. */
-    public void onCaptured(SaveTask task) {
+    public void onCaptured(SnapshotTask task) {
         task.replica().onCaptured();
         groups.touchIfHere(task.replica());
     }
 
     /** A thread is done with a save. */
-    public void onSaved(SaveWork work, long nowNs) {
-        SaveTask task = work.task();
+    public void onSaved(SnapshotWork work, long nowNs) {
+        SnapshotTask task = work.task();
         Replica replica = task.replica();
         boolean good = replica.onSaved(task, nowNs);
         groups.touchIfHere(replica);
@@ -106,7 +106,7 @@ public final class SnapshotSaves {
         writes.whenDurable(() -> onRecorded(work, record));
     }
 
-    private void onRecorded(SaveWork work, SnapshotRecord record) {
+    private void onRecorded(SnapshotWork work, SnapshotRecord record) {
         Replica replica = work.task().replica();
         SnapshotRecord before = replica.handle().snapshot();
         replica.onRecorded(work.task(), record);
@@ -120,7 +120,7 @@ public final class SnapshotSaves {
     }
 
     /** The save is over, but for a file that nobody needs any more. */
-    private void end(SaveWork work, @Nullable String obsolete) {
+    private void end(SnapshotWork work, @Nullable String obsolete) {
         if (obsolete == null) {
             work.leaveThread();
             onRoom();
@@ -152,7 +152,7 @@ public final class SnapshotSaves {
                         e.toString());
             }
             leaveThread.run();
-            inbox.report(new WorkerEvent.SaveOver());
+            inbox.post(new WorkerEvent.SnapshotThreadFreed());
         });
     }
 
@@ -171,7 +171,7 @@ public final class SnapshotSaves {
     }
 
     /** Tells how many wait. */
-    public void tell(Gauges load) {
+    public void reportGauges(Gauges load) {
         load.add("snapshots_waiting", waiting.size());
     }
 }

@@ -13,8 +13,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  * The frame by which a host says on each of its connections, also on one where nothing else is said, that it lives. Who says so is held to it: when nothing comes any
  * more the path is broken, though nobody has told. Hosts of earlier releases take the frame and send none, and their silence means nothing.
  */
-final class LifeSign {
-    private LifeSign() {}
+final class Keepalive {
+    private Keepalive() {}
 
     /** The frame of the host, and the run of it, that has written {@code handshake}. */
     static byte[] of(byte[] handshake) throws BadFrameException {

@@ -11,7 +11,7 @@ import io.flotilla.replica.Replica;
 import java.util.List;
 
 /** Handles what the host's other threads report to a step worker. Owned by that worker. */
-record ReportDelivery(WorkerParts parts, PeerEvents peers) {
+record EventDelivery(WorkerParts parts, PeerEvents peers) {
     void deliver(WorkerEvent report) {
         if (report instanceof WorkerEvent.Durable durable) {
             onDurable(durable.task());
@@ -21,27 +21,27 @@ record ReportDelivery(WorkerParts parts, PeerEvents peers) {
             parts.saves.onCaptured(captured.task());
         } else if (report instanceof WorkerEvent.Offered offered) {
             parts.snapshotFetcher.begin(offered.replica(), offered.offer(), offered.fromHost());
-        } else if (report instanceof WorkerEvent.PartStored stored) {
+        } else if (report instanceof WorkerEvent.ChunkStored stored) {
             parts.snapshotFetcher.onStored(stored.download(), stored.failure());
         } else if (report instanceof WorkerEvent.Damaged damaged) {
             parts.snapshotSender.onDamaged(damaged.replica(), damaged.snapshot());
         } else if (report instanceof WorkerEvent.Saved saved) {
             parts.saves.onSaved(saved.work(), parts.timers.protocolNowNs());
             parts.lifecycle.finishStops();
-        } else if (report instanceof WorkerEvent.SaveOver) {
+        } else if (report instanceof WorkerEvent.SnapshotThreadFreed) {
             parts.saves.onRoom();
         } else if (report instanceof WorkerEvent.Range range) {
             parts.groups.onRange(range);
-        } else if (report instanceof WorkerEvent.Tell tell) {
+        } else if (report instanceof WorkerEvent.SendHostMessage tell) {
             parts.outbound.send(tell.hostId(), tell.message());
         } else if (report instanceof WorkerEvent.Answer answer) {
             parts.server.deliver(answer);
         } else if (report instanceof WorkerEvent.OwnCall call) {
             parts.server.serve(call.request(), call.hostId());
-        } else if (report instanceof WorkerEvent.TakenOut out) {
-            takeOutAll(out.reason());
+        } else if (report instanceof WorkerEvent.HostDisabled out) {
+            disableAll(out.reason());
         } else if (report instanceof WorkerEvent.Fenced fenced) {
-            takeOutAll(fenced.reason());
+            disableAll(fenced.reason());
             parts.records.onFenced(fenced.reason());
             parts.deletion.fail(new FlotillaException.Unavailable(Outcome.UNKNOWN, fenced.reason(), null));
         } else {
@@ -51,7 +51,7 @@ record ReportDelivery(WorkerParts parts, PeerEvents peers) {
 
     private void onDurable(WriteTask task) {
         parts.writes.onDurable(parts.timers.protocolNowNs());
-        parts.context.storeSilence().heard(parts.number);
+        parts.context.storeStall().heard(parts.number);
         List<LogWrite> durable = task.batch.writes();
         for (int i = 0; i < durable.size(); i++) {
             LogWrite write = durable.get(i);
@@ -61,7 +61,7 @@ record ReportDelivery(WorkerParts parts, PeerEvents peers) {
             Replica replica = parts.groups.find(write.key().groupId(), write.groupUid());
             if (replica != null && replica.key().equals(write.key())) {
                 parts.groups.input(replica, new LocalInput.Durable(write.writeId()));
-                parts.groups.actIfMany();
+                parts.groups.processIfMany();
             }
         }
         parts.writes.finish(task);
@@ -85,8 +85,8 @@ record ReportDelivery(WorkerParts parts, PeerEvents peers) {
     }
 
     /** No replica takes part any more, for this reason. */
-    void takeOutAll(String reason) {
-        parts.groups.takeOutAll(reason);
+    void disableAll(String reason) {
+        parts.groups.disableAll(reason);
         parts.lifecycle.onFenced(reason);
     }
 }
