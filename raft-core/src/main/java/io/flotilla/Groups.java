@@ -3,18 +3,36 @@ package io.flotilla;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.spi.LogDb;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The life cycle of groups and replicas, from {@link NodeHost#groups}. Thread safe. Methods that take a timeout work on
- * any host and do not block. Not meant to be implemented by applications.
+ * Groups with their replicas, members, leaders and snapshots, from {@link NodeHost#groups}.
+ *
+ * <ul>
+ *   <li>Local replicas: {@link #startReplica(GroupConfig, StateMachineFactory) startReplica}, {@link #startAll}, {@link
+ *       #ready}, {@link #info}, {@link #stopReplica}, {@link #resume}, {@link #deleteReplica}
+ *   <li>Members: {@link #membership}, {@link #addMember}, {@link #setMember}, {@link #removeMember}, {@link
+ *       #reconfigure(long, Map, Duration) reconfigure}
+ *   <li>Leaders: {@link #leader}, {@link #findLeader}, {@link #transferLeadership(long, String, Duration)
+ *       transferLeadership}, {@link #setLease}
+ *   <li>Data: {@link #snapshot}, {@link #exportSnapshot}, {@link #importSnapshot}, {@link #checkConsistency}, {@link
+ *       #destroy}
+ * </ul>
+ *
+ * <p>Thread safe. A method that returns a future does not block, and reports a {@link FlotillaException} through that
+ * future; only {@code deleteReplica} throws one, on a closed host. Those with a timeout work on any host, except {@code ready} and {@code snapshot}. Not meant to be implemented by
+ * applications: most default methods throw {@code UnsupportedOperationException}.
  */
 public interface Groups {
     /** Returns the replicas that are recorded on this host, ordered by group id. */
@@ -32,7 +50,7 @@ public interface Groups {
     /**
      * Starts an initial member of a new group from an exported snapshot of any group. Call it with the same file and the
      * same initial members on the host of each. The new group has no sessions and no lease. Blocks; the import is
-     * durable once {@link NodeHost#ready} completes.
+     * durable once {@link #ready} completes.
      *
      * @throws FlotillaException.BadSnapshot if the file is damaged, or comes from another kind of state machine
      * @throws FlotillaException.InvalidRequest if this host has or had a replica of that group
@@ -41,7 +59,7 @@ public interface Groups {
 
     /**
      * Deletes the log and snapshots of a stopped replica, and calls {@link ReplicaResolver#deleteState}. A tombstone keeps
-     * its replica id from being used again. The group counts the member as down until {@link NodeHost#removeMember}
+     * its replica id from being used again. The group counts the member as down until {@link #removeMember}
      * removes it; after that this host can join again. A replica that is removed while it runs deletes itself.
      *
      * @return fails with {@link FlotillaException.InvalidRequest} if the replica is not stopped, and with {@link
@@ -67,7 +85,7 @@ public interface Groups {
      */
     CompletableFuture<@Nullable Void> setLease(long groupId, Duration lease, Duration timeout);
 
-    /** As {@link NodeHost#addMember}, for any role. A member cannot change between witness and full replica. */
+    /** As {@link #addMember}, for any role. A member cannot change between witness and full replica. */
     CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout);
 
     /** Finds the leader, confirmed by a quorum. Waits for an election if necessary. */
@@ -82,4 +100,194 @@ public interface Groups {
      *     {@link FlotillaException.Unsupported} if a member runs an older release
      */
     CompletableFuture<ConsistencyReport> checkConsistency(long groupId, Duration timeout);
+
+    /**
+     * Bootstraps, joins or restarts a replica, as {@code group} specifies. Blocks while the state machine opens or
+     * recovers from its latest snapshot. Returns before the replica is active; use {@link #ready} to wait for that.
+     *
+     * <p>A replica that was removed from its group can rejoin with {@link GroupConfig#joining}, without being stopped
+     * first. Starting an initial member does nothing if the host's resolver has already started the group's replica.
+     *
+     * @throws FlotillaException.InvalidRequest if the replica is already running or still stopping, or if {@code group}
+     *     conflicts with the stored configuration; the message then gives both values
+     * @throws FlotillaException.Unavailable if the state machine cannot be created or opened, its snapshot is missing
+     *     or corrupt, it is ahead of the log or needs compacted entries, or the host is disabled
+     * @throws FlotillaException.Stopped if the host is closed, or the replica is stopped during this call
+     */
+    default void startReplica(GroupConfig group, StateMachineFactory factory) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Restarts a replica with the settings of its last start on this host. Blocks; see
+     * {@link #startReplica(GroupConfig, StateMachineFactory)}.
+     *
+     * @throws FlotillaException.InvalidRequest if the group was never started here, or its replica was removed
+     */
+    default void startReplica(long groupId, StateMachineFactory factory) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Stops the local replica without removing it from its group, or cancels a pending start or join. Completes when
+     * the state machine is closed. Fails with {@link FlotillaException.UnknownGroup} if there is nothing to stop.
+     */
+    default CompletableFuture<@Nullable Void> stopReplica(long groupId) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Lifts the quarantine of the local replica. Call this after fixing the cause. Completes when the change is
+     * durable.
+     *
+     * <p>The replica becomes active at its next start, either immediately through
+     * {@link #startReplica(long, StateMachineFactory)} or after the host is reopened. That start creates a new state
+     * machine and reloads everything from disk. The host must be reopened if an on-disk state machine failed in
+     * {@code sync}, or if the {@link LogDb} does not implement {@link LogDb#recover recover}.
+     *
+     * @return fails with {@link FlotillaException.UnknownGroup} if this host has no replica of the group, running or
+     *     stopped
+     */
+    default CompletableFuture<@Nullable Void> resume(long groupId) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Completes when the local replica can serve reads and writes: it is active and knows a leader that has committed
+     * an entry in its term. Fails with {@link FlotillaException.Unavailable} if the replica fails or is removed first.
+     */
+    default CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Returns the state of the local replica. A removed replica reports the role "removed" until it is stopped or
+     * rejoins, or the host restarts.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
+    default GroupInfo info(long groupId) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Returns the leader known to the local replica.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
+    default LeaderInfo leader(long groupId) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Transfers leadership to a voter. Can be called on any host. Completes when the target is the leader
+     * (immediately if it already is), and otherwise fails with the reason.
+     */
+    default CompletableFuture<@Nullable Void> transferLeadership(long groupId, long targetReplicaId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** As {@link #transferLeadership(long, long, Duration)}, with the voter identified by its host. */
+    default CompletableFuture<@Nullable Void> transferLeadership(long groupId, String targetHostId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Reads the committed membership and its log index. The read is linearizable: it reflects every change that completed
+     * before the call, on any host. It needs a quorum.
+     */
+    default CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Replaces the membership of a group. Like all membership calls, it works on any host.
+     *
+     * <p>New members join as learners. Once they have caught up, joint consensus
+     * switches to {@code target} and removes all other members. A host in {@code target} that has lost its disk gets a
+     * new replica.
+     *
+     * <p>The call is idempotent: it waits if the same change is in progress, and completes immediately if the change is
+     * done. A different target replaces a pending change until joint consensus begins; after that, it waits for the
+     * change to finish.
+     *
+     * <p>A learner never receives the entry that removes it. If it is called on a learner that {@code target} leaves
+     * out, this method therefore fails with outcome {@link Outcome#UNKNOWN}.
+     *
+     * @param target all desired members by host id, including at least one voter and no more witnesses than voters
+     * @return the resulting membership. Fails with {@link FlotillaException.DeadlineExceeded}, naming the hosts needed,
+     *     if the timeout expires; the change then stays pending. Fails with {@link FlotillaException.Busy} if a later
+     *     change replaces this one, and with {@link FlotillaException.InvalidRequest} if {@code target} is invalid
+     */
+    default CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * As {@link #reconfigure(long, Map, Duration)}, but only if the membership has not changed since it was read. Use this
+     * whenever {@code target} is computed from the current members.
+     *
+     * @param expectedMembershipIndex the index returned by {@link #membership}, at least 0. Every step of a change has a
+     *     new index, so read it again before a retry
+     * @return fails with {@link FlotillaException.MembershipChanged} if the group's membership has another index
+     */
+    default CompletableFuture<Membership> reconfigure(
+            long groupId, Map<String, MemberSpec> target, long expectedMembershipIndex, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Adds a voter to the leader's current membership, promotes a learner, or updates a voter's address. Cancels a pending
+     * removal of that host, and leaves pending changes of other hosts in place. Completes when the host is a voter. An
+     * initial member that was deleted, or is missing or not accepted on a wiped host, is removed and added again. See
+     * {@link #reconfigure(long, Map, Duration)} for errors.
+     *
+     * @param address {@code host:port}, or empty to keep the known address
+     */
+    default CompletableFuture<Membership> addMember(long groupId, String hostId, String address, Duration timeout) {
+        return setMember(groupId, Objects.requireNonNull(hostId, "hostId"), MemberSpec.voter(address), timeout);
+    }
+
+    /**
+     * Removes a host from the leader's current membership. Cancels a pending addition of that host, and leaves pending
+     * changes of other hosts in place. See {@link #reconfigure(long, Map, Duration)} for errors.
+     *
+     * @return fails with {@link FlotillaException.InvalidRequest} if the host is the last voter or not a member
+     */
+    default CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Takes a snapshot of the local replica's applied state. In-memory state machines also take snapshots
+     * automatically, as set in {@link GroupConfig}; on-disk ones do so only on demand. Entries covered by the snapshot
+     * are compacted once every member has them.
+     *
+     * <p>Fails with {@link FlotillaException.SnapshotFailed} if the state machine aborts the snapshot or the storage
+     * fails, for example because it is full. Fails with {@link FlotillaException.DeadlineExceeded} after
+     * {@code timeout}; the snapshot may still finish later.
+     */
+    default CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Takes a snapshot of the local replica and writes it to a file, which is replaced atomically. Blocks.
+     *
+     * <p>If a quorum answers within five election timeouts, the export contains every write that was acknowledged before
+     * the call. Otherwise it contains everything applied locally. {@link SnapshotInfo#linearizable} says which. Restore it
+     * with {@link StoppedHost#importSnapshot}.
+     *
+     * @param file a path in an existing directory
+     * @throws FlotillaException.SnapshotFailed if the snapshot cannot be taken or copied; {@code file} is unchanged
+     * @throws FlotillaException.Unavailable if the replica is quarantined
+     */
+    default SnapshotInfo exportSnapshot(long groupId, Path file) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Returns whether this host has an active voter of the group: not one that is joining, installing or disabled. */
+    default boolean hasActiveVoter(long groupId) {
+        throw new UnsupportedOperationException();
+    }
 }

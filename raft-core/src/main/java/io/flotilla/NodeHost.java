@@ -4,20 +4,14 @@ import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.host.HostAssembly;
-import io.flotilla.host.SnapshotExport;
+import io.flotilla.host.assembly.HostAssembly;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.placement.Placement;
-import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
-import io.flotilla.request.ReadRequest;
-import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
-import io.flotilla.request.SnapshotRequest;
-import io.flotilla.spi.LogDb;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +26,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * One node of a deployment. It runs replicas of many Raft groups, which share its threads, its log store and two
  * connections per peer, one in each direction.
+ *
+ * <p>Where to start:
+ *
+ * <ul>
+ *   <li>{@link #open} and {@link #close} the host; {@link #drain} it before a restart
+ *   <li>{@link #groups()}: start and stop replicas, change members, move leaders, take snapshots
+ *   <li>{@link #propose(long, byte[], Duration) propose} a command, or {@link #openSession open a session} to apply it at
+ *       most once
+ *   <li>{@link #reads()}: linearizable, lease and stale reads
+ *   <li>{@link #placement()}: place replicas and leaders automatically
+ *   <li>{@link #health}, {@link #status} and {@link #info()}: observe the host
+ * </ul>
+ *
+ * <p>The most common methods of {@link Groups} and {@link Reads} are also on this class.
  *
  * <p>Thread safe. Methods that return a future do not block. A future completes exactly once, with a value or a
  * {@link FlotillaException}, no later than about 20 ms after its deadline. Timeouts must be positive and are capped at
@@ -65,54 +72,32 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Bootstraps, joins or restarts a replica, as {@code group} specifies. Blocks while the state machine opens or
-     * recovers from its latest snapshot. Returns before the replica is active; use {@link #ready} to wait for that.
-     *
-     * <p>A replica that was removed from its group can rejoin with {@link GroupConfig#joining}, without being stopped
-     * first. Starting an initial member does nothing if the host's resolver has already started the group's replica.
-     *
-     * @throws FlotillaException.InvalidRequest if the replica is already running or still stopping, or if {@code group}
-     *     conflicts with the stored configuration; the message then gives both values
-     * @throws FlotillaException.Unavailable if the state machine cannot be created or opened, its snapshot is missing
-     *     or corrupt, it is ahead of the log or needs compacted entries, or the host is disabled
-     * @throws FlotillaException.Stopped if the host is closed, or the replica is stopped during this call
+     * Bootstraps, joins or restarts a replica, as {@code group} specifies. Same as {@link
+     * Groups#startReplica(GroupConfig, StateMachineFactory)}.
      */
     public void startReplica(GroupConfig group, StateMachineFactory factory) {
-        Objects.requireNonNull(group, "group");
-        Objects.requireNonNull(factory, "factory");
-        EngineThreads.requireOutside("startReplica");
-        host.lifecycle.start(group, factory);
+        host.groups.startReplica(group, factory);
     }
 
     /**
-     * Restarts a replica with the settings of its last start on this host. Blocks; see
-     * {@link #startReplica(GroupConfig, StateMachineFactory)}.
-     *
-     * @throws FlotillaException.InvalidRequest if the group was never started here, or its replica was removed
+     * Restarts a replica with the settings of its last start on this host. Same as {@link Groups#startReplica(long,
+     * StateMachineFactory)}.
      */
     public void startReplica(long groupId, StateMachineFactory factory) {
-        requireOpen();
-        startReplica(host.lifecycle.recordedSettings(groupId), factory);
+        host.groups.startReplica(groupId, factory);
     }
 
     /**
-     * Stops the local replica without removing it from its group, or cancels a pending start or join. Completes when
-     * the state machine is closed. Fails with {@link FlotillaException.UnknownGroup} if there is nothing to stop.
+     * Stops the local replica without removing it from its group, or cancels a pending start or join. Same as {@link
+     * Groups#stopReplica(long)}.
      */
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
         return host.lifecycle.stop(groupId);
     }
 
     /**
-     * Lifts the quarantine of the local replica. Call this after fixing the cause. Completes when the change is
-     * durable.
-     *
-     * <p>The replica becomes active at its next start, either immediately through
-     * {@link #startReplica(long, StateMachineFactory)} or after the host is reopened. That start creates a new state
-     * machine and reloads everything from disk. The host must be reopened if an on-disk state machine failed in
-     * {@code sync}, or if the {@link LogDb} does not implement {@link LogDb#recover recover}.
-     *
-     * @throws FlotillaException.UnknownGroup if this host has no replica of the group, running or stopped
+     * Lifts the quarantine of the local replica. Same as {@link Groups#resume(long)}, but throws {@link
+     * FlotillaException.UnknownGroup} instead of failing the future.
      */
     public CompletableFuture<@Nullable Void> resume(long groupId) {
         requireOpen();
@@ -135,6 +120,13 @@ public final class NodeHost implements AutoCloseable {
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
         Objects.requireNonNull(payload, "payload");
         return host.requests.propose(groupId, payload.length, payload, null, 0, timeout, Routing.FORWARD);
+    }
+
+    /** As {@link #propose(long, byte[], Duration)}, with the given routing. */
+    public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout, Routing routing) {
+        Objects.requireNonNull(payload, "payload");
+        Objects.requireNonNull(routing, "routing");
+        return host.requests.propose(groupId, payload.length, payload, null, 0, timeout, routing);
     }
 
     /**
@@ -167,24 +159,19 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Performs a linearizable read (ReadIndex, Raft thesis §6.4) on the local replica, in any role.
-     *
-     * <p>If this host has no full replica, a {@code byte[]} query is sent to the leader, whose state machine must answer
-     * with {@code byte[]} or null; each may have {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES} bytes. Any other query
-     * then fails with {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica}.
-     *
-     * @param query must not be modified until the read completes
+     * Performs a linearizable read (ReadIndex, Raft thesis §6.4) on the local replica, in any role. Same as {@link
+     * Reads#linearizable(long, Object, Duration)}.
      */
     public CompletableFuture<@Nullable Object> read(long groupId, Object query, Duration timeout) {
-        return host.calls.read(groupId, query, ReadRequest.READ_INDEX, timeout);
+        return host.reads.linearizable(groupId, query, timeout);
     }
 
-    /** Returns lease reads, reads at an index, and reads of the log. */
+    /** Returns all kinds of read. */
     public Reads reads() {
         return host.reads;
     }
 
-    /** Returns the calls that list, import, delete and destroy groups and replicas. */
+    /** Returns the calls for groups with their replicas, members, leaders and snapshots. */
     public Groups groups() {
         return host.groups;
     }
@@ -208,30 +195,21 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Reads the local replica's applied state, which may be arbitrarily stale. Runs the state machine's lookup on the
-     * calling thread.
-     *
-     * @throws FlotillaException.UnknownGroup if no replica runs here, or it was removed
-     * @throws FlotillaException.LookupFailed if the lookup throws
-     * @throws FlotillaException.Unavailable if the state machine is STUCK, closed or being restored from a snapshot, or
-     *     the host is disabled because it bootstrapped a second cluster after its data was wiped
+     * Reads the local replica's applied state, which may be arbitrarily stale. Same as {@link Reads#stale(long,
+     * Object)}.
      */
     public @Nullable Object staleRead(long groupId, Object query) {
-        Objects.requireNonNull(query, "query");
         return host.reads.stale(groupId, query);
     }
 
-    /**
-     * Transfers leadership to a voter. Can be called on any host. Completes when the target is the leader
-     * (immediately if it already is), and otherwise fails with the reason.
-     */
+    /** Transfers leadership to a voter. Same as {@link Groups#transferLeadership(long, long, Duration)}. */
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, long targetReplicaId, Duration timeout) {
-        return host.calls.transfer(groupId, targetReplicaId, timeout);
+        return host.groups.transferLeadership(groupId, targetReplicaId, timeout);
     }
 
-    /** As {@link #transferLeadership(long, long, Duration)}, with the voter identified by its host. */
+    /** Same as {@link Groups#transferLeadership(long, String, Duration)}. */
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, String targetHostId, Duration timeout) {
-        return host.calls.transfer(groupId, targetHostId, timeout);
+        return host.groups.transferLeadership(groupId, targetHostId, timeout);
     }
 
     /**
@@ -254,138 +232,69 @@ public final class NodeHost implements AutoCloseable {
         host.undrain();
     }
 
-    /**
-     * Replaces the membership of a group. Like all membership calls, it works on any host.
-     *
-     * <p>New members join as learners. Once they have caught up, joint consensus
-     * switches to {@code target} and removes all other members. A host in {@code target} that has lost its disk gets a
-     * new replica.
-     *
-     * <p>The call is idempotent: it waits if the same change is in progress, and completes immediately if the change is
-     * done. A different target replaces a pending change until joint consensus begins; after that, it waits for the
-     * change to finish.
-     *
-     * <p>A learner never receives the entry that removes it. If it is called on a learner that {@code target} leaves
-     * out, this method therefore fails with outcome {@link Outcome#UNKNOWN}.
-     *
-     * @param target all desired members by host id, including at least one voter and no more witnesses than voters
-     * @return the resulting membership. Fails with {@link FlotillaException.DeadlineExceeded}, naming the hosts needed,
-     *     if the timeout expires; the change then stays pending. Fails with {@link FlotillaException.Busy} if a later
-     *     change replaces this one, and with {@link FlotillaException.InvalidRequest} if {@code target} is invalid
-     */
+    /** Replaces the membership of a group. Same as {@link Groups#reconfigure(long, Map, Duration)}. */
     public CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
-        return host.calls.change(
-                groupId, new MembershipEdit.Replace(new TreeMap<>(target), MembershipEdit.ANY_INDEX), timeout);
+        return host.groups.reconfigure(groupId, target, timeout);
     }
 
-    /**
-     * As {@link #reconfigure(long, Map, Duration)}, but only if the membership has not changed since it was read. Use this
-     * whenever {@code target} is computed from the current members.
-     *
-     * @param expectedMembershipIndex the index returned by {@link #membership}, at least 0. Every step of a change has a
-     *     new index, so read it again before a retry
-     * @return fails with {@link FlotillaException.MembershipChanged} if the group's membership has another index
-     */
+    /** Same as {@link Groups#reconfigure(long, Map, long, Duration)}. */
     public CompletableFuture<Membership> reconfigure(
             long groupId, Map<String, MemberSpec> target, long expectedMembershipIndex, Duration timeout) {
-        if (expectedMembershipIndex < 0) {
-            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
-                    "expectedMembershipIndex must be at least 0, not " + expectedMembershipIndex));
-        }
-        return host.calls.change(
-                groupId, new MembershipEdit.Replace(new TreeMap<>(target), expectedMembershipIndex), timeout);
+        return host.groups.reconfigure(groupId, target, expectedMembershipIndex, timeout);
     }
 
-    /**
-     * Reads the committed membership and its log index. The read is linearizable: it reflects every change that completed
-     * before the call, on any host. It needs a quorum.
-     */
+    /** Reads the committed membership and its log index. Same as {@link Groups#membership(long, Duration)}. */
     public CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
-        return host.calls.membership(groupId, timeout);
+        return host.groups.membership(groupId, timeout);
     }
 
     /**
-     * Adds a voter to the leader's current membership, promotes a learner, or updates a voter's address. Cancels a pending
-     * removal of that host, and leaves pending changes of other hosts in place. Completes when the host is a voter. An
-     * initial member that was deleted, or is missing or not accepted on a wiped host, is removed and added again. See
-     * {@link #reconfigure(long, Map, Duration)} for errors.
-     *
-     * @param address {@code host:port}, or empty to keep the known address
+     * Adds a voter to the leader's current membership, promotes a learner, or updates a voter's address. Same as
+     * {@link Groups#addMember(long, String, String, Duration)}.
      */
     public CompletableFuture<Membership> addMember(long groupId, String hostId, String address, Duration timeout) {
-        Objects.requireNonNull(hostId, "hostId");
-        return host.inactiveMembers.setMember(groupId, hostId, MemberSpec.voter(address), timeout);
+        return host.groups.addMember(groupId, hostId, address, timeout);
     }
 
     /**
-     * Removes a host from the leader's current membership. Cancels a pending addition of that host, and leaves pending
-     * changes of other hosts in place. See {@link #reconfigure(long, Map, Duration)} for errors.
-     *
-     * @return fails with {@link FlotillaException.InvalidRequest} if the host is the last voter or not a member
-     * @throws FlotillaException.InvalidRequest instead, if this host can tell at once that the other is not a member: it is
-     *     the leader, or it follows one and has never heard of that host id
+     * Removes a host from the leader's current membership. Same as {@link Groups#removeMember(long, String,
+     * Duration)}, but throws {@link FlotillaException.InvalidRequest} if this host can tell at once that the other is
+     * not a member: it is the leader, or it follows one and has never heard of that host id.
      */
     public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
         host.requests.requirePossibleMember(groupId, Objects.requireNonNull(hostId, "hostId"));
         return host.calls.change(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
     }
 
-    /**
-     * Takes a snapshot of the local replica's applied state. In-memory state machines also take snapshots
-     * automatically, as set in {@link GroupConfig}; on-disk ones do so only on demand. Entries covered by the snapshot
-     * are compacted once every member has them.
-     *
-     * <p>Fails with {@link FlotillaException.SnapshotFailed} if the state machine aborts the snapshot or the storage
-     * fails, for example because it is full. Fails with {@link FlotillaException.DeadlineExceeded} after
-     * {@code timeout}; the snapshot may still finish later.
-     */
+    /** Takes a snapshot of the local replica's applied state. Same as {@link Groups#snapshot(long, Duration)}. */
     public CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {
-        return host.requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)));
+        return host.groups.snapshot(groupId, timeout);
     }
 
     /**
-     * Takes a snapshot of the local replica and writes it to a file, which is replaced atomically. Blocks.
-     *
-     * <p>If a quorum answers within five election timeouts, the export contains every write that was acknowledged before
-     * the call. Otherwise it contains everything applied locally. {@link SnapshotInfo#linearizable} says which. Restore it
-     * with {@link StoppedHost#importSnapshot}.
-     *
-     * @param file a path in an existing directory
-     * @throws FlotillaException.SnapshotFailed if the snapshot cannot be taken or copied; {@code file} is unchanged
-     * @throws FlotillaException.Unavailable if the replica is quarantined
+     * Takes a snapshot of the local replica and writes it to a file, which is replaced atomically. Same as {@link
+     * Groups#exportSnapshot(long, Path)}.
      */
     public SnapshotInfo exportSnapshot(long groupId, Path file) {
-        Objects.requireNonNull(file, "file");
-        EngineThreads.requireOutside("exportSnapshot");
-        requireOpen();
-        return SnapshotExport.export(host.engine, host.requests, groupId, file);
+        return host.groups.exportSnapshot(groupId, file);
     }
 
-    /**
-     * Returns the leader known to the local replica.
-     *
-     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
-     */
+    /** Returns the leader known to the local replica. Same as {@link Groups#leader(long)}. */
     public LeaderInfo leader(long groupId) {
-        return handle(groupId).leader();
+        return host.groups.leader(groupId);
     }
 
     /**
      * Completes when the local replica can serve reads and writes: it is active and knows a leader that has committed
-     * an entry in its term. Fails with {@link FlotillaException.Unavailable} if the replica fails or is removed first.
+     * an entry in its term. Same as {@link Groups#ready(long, Duration)}.
      */
     public CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
-        return host.requests.submit(new ReadyRequest(groupId, Request.timeoutNs(timeout)));
+        return host.groups.ready(groupId, timeout);
     }
 
-    /**
-     * Returns the state of the local replica. A removed replica reports the role "removed" until it is stopped or
-     * rejoins, or the host restarts.
-     *
-     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
-     */
+    /** Returns the state of the local replica. Same as {@link Groups#info(long)}. */
     public GroupInfo info(long groupId) {
-        return handle(groupId).info();
+        return host.groups.info(groupId);
     }
 
     /** Returns the state and metrics of the host and all its replicas. */
@@ -461,14 +370,6 @@ public final class NodeHost implements AutoCloseable {
     public void close() {
         EngineThreads.requireOutside("NodeHost.close");
         host.close();
-    }
-
-    private ReplicaHandle handle(long groupId) {
-        ReplicaHandle handle = host.replicas.get(groupId);
-        if (handle == null) {
-            throw new FlotillaException.UnknownGroup(groupId);
-        }
-        return handle;
     }
 
     private void requireOpen() {

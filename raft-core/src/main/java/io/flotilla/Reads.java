@@ -5,10 +5,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Further kinds of read, from {@link NodeHost#reads}. Thread safe. Not meant to be implemented by applications. */
+/**
+ * All kinds of read, from {@link NodeHost#reads}. From the strongest guarantee to the weakest: {@link #linearizable} and
+ * {@link #onLeader}, {@link #withLease}, {@link #atIndex}, {@link #stale}. Thread safe. Not meant to be implemented by
+ * applications: most default methods throw {@code UnsupportedOperationException}.
+ */
 public interface Reads {
     /**
-     * As {@link NodeHost#read}, but a leader that holds a lease answers without contacting other hosts. In every other
+     * As {@link #linearizable}, but a leader that holds a lease answers without contacting other hosts. In every other
      * case this falls back to ReadIndex. It is linearizable provided that the rates of the hosts' monotonic clocks
      * differ by less than 10 %. Turn leases on with {@link Groups#setLease}.
      */
@@ -38,10 +42,36 @@ public interface Reads {
 
     /**
      * Performs a linearizable read on the leader, even if this host has a replica. Use it while that replica is still
-     * catching up. The limits for {@code byte[]} queries in {@link NodeHost#read} apply.
+     * catching up. The limits for {@code byte[]} queries in {@link #linearizable} apply.
      */
     CompletableFuture<@Nullable Object> onLeader(long groupId, byte[] query, Duration timeout);
 
-    /** Returns whether this host has an active voter of the group: not one that is joining, installing or disabled. */
+    /** Same as {@link Groups#hasActiveVoter}. */
     boolean hasActiveVoter(long groupId);
+
+    /**
+     * Performs a linearizable read (ReadIndex, Raft thesis §6.4) on the local replica, in any role.
+     *
+     * <p>If this host has no full replica, a {@code byte[]} query is sent to the leader, whose state machine must answer
+     * with {@code byte[]} or null; each may have {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES} bytes. Any other query
+     * then fails with {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica}.
+     *
+     * @param query must not be modified until the read completes
+     */
+    default CompletableFuture<@Nullable Object> linearizable(long groupId, Object query, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Reads the local replica's applied state, which may be arbitrarily stale. Runs the state machine's lookup on the
+     * calling thread.
+     *
+     * @throws FlotillaException.UnknownGroup if no replica runs here, or it was removed
+     * @throws FlotillaException.LookupFailed if the lookup throws
+     * @throws FlotillaException.Unavailable if the state machine is STUCK, closed or being restored from a snapshot, or
+     *     the host is disabled because it bootstrapped a second cluster after its data was wiped
+     */
+    default @Nullable Object stale(long groupId, Object query) {
+        throw new UnsupportedOperationException();
+    }
 }

@@ -172,6 +172,24 @@ final class ArchitectureTest {
     }
 
     @Test
+    void hostPackagesHaveNoCycle() {
+        noClasses()
+                .that()
+                .resideInAPackage(BASE + ".host")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(BASE + ".host.placement", BASE + ".host.assembly")
+                .check(CORE);
+        noClasses()
+                .that()
+                .resideInAPackage(BASE + ".host.placement")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(BASE + ".host.assembly")
+                .check(CORE);
+    }
+
+    @Test
     void rootPackageHoldsOnlyThePublicApi() {
         classes()
                 .that()

@@ -2,17 +2,19 @@ package io.flotilla.config;
 
 import io.flotilla.FlotillaException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongFunction;
 
 /**
  * Settings of the leader balancer. Use the same ones on every host: a host without a balancer is given no leaderships.
+ * Once placement has a configuration, it balances the groups that it manages, and uses only {@code preferredHosts}.
  *
  * @param interval the time between rounds; 1 second to 1 day
  * @param maxTransfers the most leaderships that a host gives away in one round; at least 1
  * @param preferredHosts returns the hosts that should lead a group while one of them can; empty for any. It is called
- *     on the balancer's thread in every round, and must return the same on every host
+ *     in every round, on the thread of the balancer or of placement, and must return the same on every host
  */
 public record LeaderBalancing(Duration interval, int maxTransfers, LongFunction<Set<String>> preferredHosts) {
     /** Up to 16 transfers every 2 seconds, without preferred hosts. */
@@ -28,6 +30,18 @@ public record LeaderBalancing(Duration interval, int maxTransfers, LongFunction<
                     "interval must be 1 second to 1 day and maxTransfers at least 1, not " + interval + " and "
                             + maxTransfers);
         }
+    }
+
+    /**
+     * Returns the hosts that may lead a group: the preferred ones among {@code available}, or all of those if none is
+     * preferred. The balancer and placement both even out leaderships within this choice.
+     *
+     * @param available the hosts of the leader and of the voters that could take over
+     */
+    public List<String> candidates(long groupId, List<String> available) {
+        Set<String> preferred = preferredHosts.apply(groupId);
+        List<String> chosen = available.stream().filter(preferred::contains).toList();
+        return chosen.isEmpty() ? available : chosen;
     }
 
     /** Returns a copy with other preferred hosts. */

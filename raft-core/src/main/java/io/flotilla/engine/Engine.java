@@ -3,9 +3,6 @@ package io.flotilla.engine;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
-import io.flotilla.codec.HostMessage;
-import io.flotilla.codec.RecordCodec;
-import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
@@ -13,7 +10,6 @@ import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.PeerIncarnations;
-import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
@@ -32,7 +28,6 @@ import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.ProposalLimit;
-import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MemoryLimit;
 import io.flotilla.snapshot.FileSnapshotStorage;
@@ -45,7 +40,6 @@ import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
-import io.flotilla.spi.WriteBatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,8 +49,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,7 +81,7 @@ public final class Engine {
     /** User code runs on threads of its own. */
     private final boolean appliesApart;
 
-    private final List<StepWorker> workers = new ArrayList<>();
+    private final StepWorkers workers;
     private final List<AgentRunner.Running> stepRuns = new ArrayList<>();
     private final List<AgentRunner.Running> storeRuns = new ArrayList<>();
     private final InboundDispatcher dispatcher;
@@ -102,13 +94,7 @@ public final class Engine {
     private final Measurements metrics;
     private final boolean joinsUntilBootstrap;
 
-    /** This store has joined groups, or is about to. */
-    private volatile boolean joins;
-    /** Whether the record that keeps {@link #joins} set across restarts exists or is being written. */
-    private final AtomicBoolean joinRecorded;
-
-    private volatile boolean draining;
-
+    private final JoinRecord joinRecord;
     private volatile @Nullable String failure;
 
     /**
@@ -131,15 +117,23 @@ public final class Engine {
         this.metrics = new Measurements(config.metrics(), clock);
         this.destroyed = new DestroyedGroups(store.records());
         this.joinsUntilBootstrap = config.resolver() != null && config.joining() == null;
-        this.joinRecorded = new AtomicBoolean(HostIdentity.hasJoined(store.records()));
-        this.joins = Objects.equals(config.joining(), true) || joinRecorded.get();
+        this.workers = new StepWorkers(transport);
+        boolean hasJoined = HostIdentity.hasJoined(store.records());
         this.identity = HostIdentity.establish(store, config.directory(), config.deployment(), config.hostId(), random);
         identity.noteAddress(store, config.listenAddress());
         this.incarnations = HostIdentity.readPins(store.records(), identity);
+        this.joinRecord = new JoinRecord(identity, workers, hasJoined, Objects.equals(config.joining(), true));
         long processIncarnation = random.nextLong();
-        this.rollbackDetector =
-                new RollbackDetector(this, transport, identity, store.records(), processIncarnation, clock.nanoTime());
-        this.logWriter = new LogWriter(store, clock, this::postToAll, rollbackDetector, metrics);
+        this.rollbackDetector = new RollbackDetector(
+                workers,
+                incarnations,
+                joinRecord,
+                transport,
+                identity,
+                store.records(),
+                processIncarnation,
+                clock.nanoTime());
+        this.logWriter = new LogWriter(store, clock, workers::postToAll, rollbackDetector, metrics);
         this.logReader = new LogReader(store, clock);
         EngineConfig engine = config.engine();
         this.memory = new MemoryBudget(engine.maxBytesInMemory());
@@ -176,10 +170,9 @@ public final class Engine {
                 addresses,
                 destroyed,
                 metrics);
-        for (int i = 0; i < engine.stepWorkers(); i++) {
-            workers.add(new StepWorker(i, context));
-        }
-        this.dispatcher = new InboundDispatcher(this, identity, processIncarnation);
+        workers.create(context);
+        this.dispatcher = new InboundDispatcher(
+                this, new PeerRecords(incarnations, addresses, rollbackDetector, workers), processIncarnation);
         rollbackDetector.begin(store);
         transport.start(dispatcher);
         AgentRunner configured = config.agentRunner();
@@ -203,7 +196,7 @@ public final class Engine {
         snapshotThreads.start(threads, this::onAgentFailure);
         context.hashThreads().start(threads, this::onAgentFailure);
         transfers.start(threads, this::onAgentFailure);
-        for (StepWorker worker : workers) {
+        for (StepWorker worker : workers.all()) {
             AgentRunner.Running run = (loop != null ? loop : threads).start(worker, this::onAgentFailure);
             stepRuns.add(run);
             worker.runBy(run::wake);
@@ -220,7 +213,7 @@ public final class Engine {
         String words = "agent " + agent.roleName() + " died: " + cause;
         LOG.error("{}; all replicas on this host are disabled", words, cause);
         failure = words;
-        for (StepWorker worker : workers) {
+        for (StepWorker worker : workers.all()) {
             if (worker != agent) {
                 worker.post(new WorkerEvent.Fenced(words));
             } else {
@@ -231,8 +224,8 @@ public final class Engine {
 
     /** This host waits to become a member of the group. */
     public void expect(long groupId) {
-        joins = true;
-        worker(workerOf(groupId)).submit(new Control.Expect(groupId));
+        joinRecord.set();
+        workers.of(groupId).submit(new Control.Expect(groupId));
     }
 
     /**
@@ -240,11 +233,7 @@ public final class Engine {
      * its handshake once it has only initial members left.
      */
     public void onJoined() {
-        joins = true;
-        if (joinRecorded.compareAndSet(false, true)) {
-            StoredRecord own = new StoredRecord.PinRecord(identity.hostId(), identity.storeIncarnation());
-            saveRecord(new WriteBatch.RecordWrite(RecordKeys.joinedKey(), RecordCodec.encode(own)), () -> {});
-        }
+        joinRecord.persist();
     }
 
     /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
@@ -257,9 +246,17 @@ public final class Engine {
         return rollbackDetector.isSplitBrain();
     }
 
-    /** True if this store may be let in though its host was met with another. */
+    /** Whether peers may accept this store although they know its host with another. */
     boolean joins() {
-        return joins || (joinsUntilBootstrap && !rollbackDetector.hasBootstrapped());
+        return joinRecord.isSet() || (joinsUntilBootstrap && !rollbackDetector.hasBootstrapped());
+    }
+
+    public StepWorkers workers() {
+        return workers;
+    }
+
+    public RefusedHosts refusedHosts() {
+        return refused;
     }
 
     public Clock clock() {
@@ -308,44 +305,6 @@ public final class Engine {
         }
     }
 
-    /** Starts to drain. Completes where user code runs, with the groups that are still led here. */
-    public CompletableFuture<List<Long>> drain(long timeoutNs) {
-        return drain(timeoutNs, true);
-    }
-
-    private CompletableFuture<List<Long>> drain(long timeoutNs, boolean forCaller) {
-        CompletableFuture<List<Long>> all = new CallerFuture<>();
-        all.complete(List.of());
-        draining = true;
-        for (StepWorker worker : workers) {
-            CompletableFuture<List<Long>> done = new CompletableFuture<>();
-            all = all.thenCombine(
-                    forCaller ? worker.forCaller(done) : done,
-                    (some, more) ->
-                            Stream.concat(some.stream(), more.stream()).sorted().toList());
-            worker.submit(new Control.Drain(timeoutNs, done));
-        }
-        return all;
-    }
-
-    public void undrain() {
-        draining = false;
-        workers.forEach(worker -> worker.submit(new Control.Undrain()));
-    }
-
-    public boolean isDraining() {
-        return draining;
-    }
-
-    /** Sends a message to every connected host. */
-    public void broadcast(HostMessage message) {
-        new TreeMap<>(transport.connections()).forEach((host, connection) -> {
-            if (connection.connected()) {
-                worker(0).post(new WorkerEvent.SendHostMessage(host, message));
-            }
-        });
-    }
-
     public HostIdentity identity() {
         return identity;
     }
@@ -374,20 +333,6 @@ public final class Engine {
         return rollbackDetector;
     }
 
-    int workerCount() {
-        return workers.size();
-    }
-
-    /** The step worker with that number. */
-    public StepWorker worker(int number) {
-        return workers.get(number);
-    }
-
-    /** The number of the step worker that owns a group. */
-    public int workerOf(long groupId) {
-        return workers.size() == 1 ? 0 : Math.floorMod((groupId * 0x9E3779B97F4A7C15L) >>> 32, workers.size());
-    }
-
     /** True while the log store has no space. */
     public boolean isStoreFull() {
         return logWriter.isFull();
@@ -406,7 +351,7 @@ public final class Engine {
 
     /** Whether this host should be given leaderships: a leader with a full or stalled store blocks its group. */
     public boolean acceptsLeaders() {
-        return !draining && failure() == null && !isStoreFull() && pendingWriteAgeMs() < SLOW_STORE_MS;
+        return !workers.isDraining() && failure() == null && !isStoreFull() && pendingWriteAgeMs() < SLOW_STORE_MS;
     }
 
     /** How long the oldest pending write has waited for the log store, in milliseconds; 0 while the disk is full. */
@@ -426,14 +371,10 @@ public final class Engine {
         return words;
     }
 
-    public RefusedHosts refusedHosts() {
-        return refused;
-    }
-
     /** What the workers have done since the host was opened, by name. */
     public SortedMap<String, Long> counters() {
         SortedMap<String, Long> all = new TreeMap<>();
-        for (StepWorker worker : workers) {
+        for (StepWorker worker : workers.all()) {
             worker.counters().addTo(all);
         }
         all.put("frames_dropped_inbound", dispatcher.framesDropped());
@@ -443,7 +384,7 @@ public final class Engine {
     /** What waits, by name, without what is 0. Step workers look about once a second at what is theirs. */
     public SortedMap<String, Long> gauges() {
         Gauges all = new Gauges();
-        for (StepWorker worker : workers) {
+        for (StepWorker worker : workers.all()) {
             worker.counters().load().published().forEach(all::add);
         }
         all.add("memory_lent_bytes", memory.lentBytes());
@@ -452,65 +393,9 @@ public final class Engine {
         return all.published();
     }
 
-    void postToAll(WorkerEvent report) {
-        for (StepWorker worker : workers) {
-            worker.post(report);
-        }
-    }
-
-    /** A host was met, with its own store: that is pinned, and the host is told so once the pin is durable. */
-    void pin(String hostId, long incarnation) {
-        refused.onAccepted(hostId, incarnation);
-        if (!incarnations.begin(hostId, incarnation)) {
-            return;
-        }
-        byte[] record = RecordCodec.encode(new StoredRecord.PinRecord(hostId, incarnation));
-        saveRecord(new WriteBatch.RecordWrite(RecordKeys.pinKey(hostId), record), () -> {
-            incarnations.durable(hostId, incarnation);
-            worker(0).post(new WorkerEvent.Connected(hostId));
-        });
-    }
-
-    /** A host says that it has pinned our store; noted for the next starts, and whoever waited for it may begin. */
-    void onPinnedBy(String hostId, long incarnation) {
-        if (!incarnations.wasPinnedBy(hostId, incarnation)) {
-            return;
-        }
-        byte[] record = RecordCodec.encode(new StoredRecord.PinnedByRecord(hostId, incarnation));
-        saveRecord(new WriteBatch.RecordWrite(RecordKeys.pinnedByKey(hostId), record), () -> {
-            incarnations.pinnedByDurable(hostId, incarnation);
-            rollbackDetector.checkForSplitBrain();
-            postToAll(new WorkerEvent.PinsChanged());
-        });
-    }
-
     /** Where the other hosts are. */
     public AddressBook addresses() {
         return addresses;
-    }
-
-    /** A host was let in, and may say where it is. */
-    void onHandshake(Handshake remote) {
-        if (addresses.onHandshake(remote)) {
-            byte[] record = RecordCodec.encode(new StoredRecord.AddressRecord(remote.address()));
-            saveRecord(new WriteBatch.RecordWrite(AddressBook.key(remote.hostId()), record), () -> {});
-        }
-    }
-
-    /** Writes a record of a group, in order with the group's other writes. Completes where user code runs. */
-    public CompletableFuture<@Nullable Void> saveRecord(long groupId, WriteBatch.RecordWrite write) {
-        StepWorker owner = worker(workerOf(groupId));
-        CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
-        CompletableFuture<@Nullable Void> done = owner.forCaller(durable);
-        owner.submit(new Control.Save(write, durable));
-        return done;
-    }
-
-    /** Makes a small record durable; a full disk takes its time. Any thread. */
-    void saveRecord(WriteBatch.RecordWrite write, Runnable whenDurable) {
-        CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
-        var unused = durable.thenRun(whenDurable);
-        worker(0).submit(new Control.Save(write, durable));
     }
 
     /**
@@ -546,11 +431,11 @@ public final class Engine {
         EngineShutdown shutdown =
                 new EngineShutdown(context, threads, ActiveReplicas.stopped("host " + identity.hostId()));
         shutdown.awaitStarts(starts);
-        shutdown.awaitDrain(drain(Limits.MAX_TIMEOUT.toNanos(), false));
+        shutdown.awaitDrain(workers.drain(Limits.MAX_TIMEOUT.toNanos(), false));
         boolean ended = shutdown.stopAgents(stepRuns);
         shutdown.closeTransport();
         shutdown.stopUserCode(lastWork);
-        shutdown.failCalls(workers);
+        shutdown.failCalls(workers.all());
         ended &= shutdown.stopAgents(storeRuns);
         if (!ended) {
             LOG.error("a thread did not stop in time; the log store stays open, and its directory locked, until"

@@ -46,10 +46,10 @@ record FrameDelivery(WorkerParts parts) {
         } else if (request instanceof HostRequest.SnapshotChunk chunk) {
             parts.snapshotSender.accept(chunk, fromHost, replica);
         } else if (request instanceof HostRequest.SnapshotWanted wanted && replica.failure() == null) {
-            replica.onSnapshotWanted(wanted, fromHost);
+            replica.offers().onWanted(wanted, fromHost);
             parts.groups.touch(replica);
         } else if (request instanceof HostRequest.SnapshotHeld held && replica.failure() == null) {
-            replica.onSnapshotHeld(held, fromHost, parts.timers.nowNs());
+            replica.offers().onHeld(held, fromHost, parts.timers.nowNs());
         }
     }
 

@@ -8,12 +8,9 @@ import io.flotilla.codec.HostCodec;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.Lane;
 import io.flotilla.codec.MessageDecoder;
-import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.RequestCodec;
-import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.HostIdentity;
-import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.InboundBatch;
 import io.flotilla.engine.worker.WorkerEvent;
@@ -22,7 +19,6 @@ import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
 import io.flotilla.spi.TransportListener;
-import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -33,15 +29,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class InboundDispatcher implements TransportListener {
     private final Engine engine;
+    private final StepWorkers workers;
+    private final PeerRecords records;
     private final HostIdentity identity;
     private final long processIncarnation;
     private final ThreadLocal<MessageDecoder> decoders = ThreadLocal.withInitial(MessageDecoder::new);
     private final AtomicLong framesDropped = new AtomicLong();
     private final AtomicLong framesUnknown = new AtomicLong();
 
-    InboundDispatcher(Engine engine, HostIdentity identity, long processIncarnation) {
+    InboundDispatcher(Engine engine, PeerRecords records, long processIncarnation) {
         this.engine = engine;
-        this.identity = identity;
+        this.workers = engine.workers();
+        this.records = records;
+        this.identity = engine.identity();
         this.processIncarnation = processIncarnation;
     }
 
@@ -110,24 +110,12 @@ final class InboundDispatcher implements TransportListener {
                             + "replicas must rejoin under new replica ids");
         }
         engine.rollbackDetector().validateHandshake(remote, expectedHostId != null);
-        if (engine.incarnations().featuresOf(hostId) != remote.features()) {
-            byte[] record = RecordCodec.encode(new StoredRecord.FeaturesRecord(hostId, remote.features()));
-            engine.saveRecord(new RecordWrite(RecordKeys.featuresKey(hostId), record), () -> {});
-        }
-        save(engine.incarnations().reports().onHandshake(remote));
-        engine.incarnations().onHandshake(hostId, remote.storeIncarnation(), remote.features());
-        engine.pin(hostId, remote.storeIncarnation());
-        engine.onHandshake(remote);
+        engine.refusedHosts().onAccepted(hostId, remote.storeIncarnation());
+        records.onHandshake(remote);
         if (expectedHostId == null) {
-            engine.postToAll(new WorkerEvent.AnswersLost(hostId));
+            workers.postToAll(new WorkerEvent.AnswersLost(hostId));
         }
         return hostId.intern(); // compared for every message with the names of members, which are interned too
-    }
-
-    private void save(@Nullable RecordWrite write) {
-        if (write != null) {
-            engine.saveRecord(write, () -> {});
-        }
     }
 
     private void validate(Handshake remote, @Nullable String expectedHostId, @Nullable String certifiedHostId)
@@ -195,13 +183,13 @@ final class InboundDispatcher implements TransportListener {
             framesDropped.incrementAndGet(); // its promises may not be counted before it is durable whose they are
             return;
         }
-        @Nullable InboundBatch[] batches = new InboundBatch[engine.workerCount()];
+        @Nullable InboundBatch[] batches = new InboundBatch[workers.count()];
         MessageDecoder decoder = decoders.get();
         decoder.decode(
                 buffer,
                 offset,
                 length,
-                message -> batchFor(batches, from, length, engine.workerOf(message.groupId()))
+                message -> batchFor(batches, from, length, workers.numberOf(message.groupId()))
                         .messages
                         .add(message));
         offer(batches);
@@ -221,19 +209,19 @@ final class InboundDispatcher implements TransportListener {
             framesDropped.incrementAndGet();
             return;
         }
-        @Nullable InboundBatch[] batches = new InboundBatch[engine.workerCount()];
+        @Nullable InboundBatch[] batches = new InboundBatch[workers.count()];
         RequestCodec.decodeRequests(
                 buffer,
                 offset,
                 length,
-                request -> batchFor(batches, from, length, engine.workerOf(request.groupId()))
+                request -> batchFor(batches, from, length, workers.numberOf(request.groupId()))
                         .requests
                         .add(request));
         offer(batches);
     }
 
     private void onResponses(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
-        @Nullable InboundBatch[] batches = new InboundBatch[engine.workerCount()];
+        @Nullable InboundBatch[] batches = new InboundBatch[workers.count()];
         RequestCodec.decodeResponses(buffer, offset, length, response -> {
             int worker = RequestRouter.workerOf(response.requestId());
             if (worker < batches.length) {
@@ -246,7 +234,7 @@ final class InboundDispatcher implements TransportListener {
     private void offer(@Nullable InboundBatch[] batches) {
         for (int i = 0; i < batches.length; i++) {
             InboundBatch batch = batches[i];
-            if (batch != null && !engine.worker(i).offer(batch)) {
+            if (batch != null && !workers.get(i).offer(batch)) {
                 framesDropped.incrementAndGet();
             }
         }
@@ -254,18 +242,17 @@ final class InboundDispatcher implements TransportListener {
 
     private void onHostMessage(String from, HostMessage message) {
         if (message instanceof HostMessage.Pinned pinned) {
-            engine.incarnations().onKnownBy(from, pinned.storeIncarnation());
-            engine.onPinnedBy(from, pinned.storeIncarnation());
+            records.onPinnedBy(from, pinned.storeIncarnation());
         } else if (message instanceof HostMessage.StoreAt at) {
             engine.rollbackDetector().onStoreAt(from, at.point());
         } else if (message instanceof HostMessage.BootstrapConflict other) {
-            engine.worker(engine.workerOf(other.groupId())).post(new WorkerEvent.Other(other, from));
+            workers.of(other.groupId()).post(new WorkerEvent.Other(other, from));
         } else if (message instanceof HostMessage.RemovalQuery orphan) {
-            engine.worker(engine.workerOf(orphan.groupId())).post(new WorkerEvent.Orphaned(orphan, from));
+            workers.of(orphan.groupId()).post(new WorkerEvent.Orphaned(orphan, from));
         } else if (message instanceof HostMessage.LeaderLookup wanted) {
-            engine.worker(engine.workerOf(wanted.groupId())).post(new WorkerEvent.Wanted(wanted.groupId(), from));
+            workers.of(wanted.groupId()).post(new WorkerEvent.Wanted(wanted.groupId(), from));
         } else if (message instanceof HostMessage.Destroyed destroyed) {
-            engine.worker(engine.workerOf(destroyed.groupId())).post(new WorkerEvent.Destroyed(destroyed));
+            workers.of(destroyed.groupId()).post(new WorkerEvent.Destroyed(destroyed));
         } else if (message instanceof HostMessage.Draining state) {
             engine.incarnations()
                     .loads()
@@ -275,38 +262,35 @@ final class InboundDispatcher implements TransportListener {
                     .loads()
                     .onLeaderCount(from, count.leaders(), engine.clock().nanoTime());
         } else if (message instanceof HostMessage.Pulse pulse) {
-            engine.postToAll(new WorkerEvent.Pulsed(pulse, from));
+            workers.postToAll(new WorkerEvent.Pulsed(pulse, from));
         } else if (message instanceof HostMessage.Support support) {
-            engine.worker(engine.workerOf(support.groupId())).post(new WorkerEvent.Supported(support, from));
+            workers.of(support.groupId()).post(new WorkerEvent.Supported(support, from));
         } else if (message instanceof HostMessage.PeerFeatures report) {
-            save(
-                    engine.incarnations().isOwn(report.hostId())
-                            ? null
-                            : engine.incarnations().reports().onReport(report));
+            records.onFeatures(report);
         } else if (message instanceof HostMessage.InitialMemberQuery query) {
-            engine.worker(engine.workerOf(query.groupId())).post(new WorkerEvent.MemberQueried(query, from));
+            workers.of(query.groupId()).post(new WorkerEvent.MemberQueried(query, from));
         } else if (message instanceof HostMessage.InitialMemberAnswer answer) {
-            engine.worker(engine.workerOf(answer.groupId())).post(new WorkerEvent.MemberAnswered(answer, from));
+            workers.of(answer.groupId()).post(new WorkerEvent.MemberAnswered(answer, from));
         } else if (message instanceof HostMessage.LeaderLookupResponse at) {
-            engine.worker(engine.workerOf(at.groupId())).post(new WorkerEvent.Located(at, from));
+            workers.of(at.groupId()).post(new WorkerEvent.Located(at, from));
         }
     }
 
     @Override
     public void onFramesEnd() {
-        for (int i = 0; i < engine.workerCount(); i++) {
-            engine.worker(i).wake();
+        for (int i = 0; i < workers.count(); i++) {
+            workers.get(i).wake();
         }
     }
 
     @Override
     public void onConnected(String hostId) {
-        engine.postToAll(new WorkerEvent.Connected(hostId));
+        workers.postToAll(new WorkerEvent.Connected(hostId));
         engine.rollbackDetector().onConnected(hostId);
     }
 
     @Override
     public void onUnreachable(String hostId) {
-        engine.postToAll(new WorkerEvent.Unreachable(hostId));
+        workers.postToAll(new WorkerEvent.Unreachable(hostId));
     }
 }

@@ -5,6 +5,7 @@ import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.SeenRecord;
 import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.SeenStores;
 import io.flotilla.engine.identity.StoreHistory;
 import io.flotilla.engine.log.LogWriter;
@@ -48,7 +49,9 @@ final class RollbackDetector implements LogWriter.Companion {
     /** Key of the record of who has seen this store where it never was. */
     private static final String ROLLBACK_KEY = "went-back";
 
-    private final Engine engine;
+    private final StepWorkers workers;
+    private final PeerIncarnations incarnations;
+    private final JoinRecord joinRecord;
     private final Transport transport;
     private final String hostId;
     private final StoreHistory history;
@@ -71,13 +74,17 @@ final class RollbackDetector implements LogWriter.Companion {
 
     /** @param openingId of the opening of the store that begins now */
     RollbackDetector(
-            Engine engine,
+            StepWorkers workers,
+            PeerIncarnations incarnations,
+            JoinRecord joinRecord,
             Transport transport,
             HostIdentity identity,
             SortedMap<String, byte[]> records,
             long openingId,
             long nowNs) {
-        this.engine = engine;
+        this.workers = workers;
+        this.incarnations = incarnations;
+        this.joinRecord = joinRecord;
         this.transport = transport;
         this.hostId = identity.hostId();
         this.history = new StoreHistory(records, identity.storeIncarnation(), openingId);
@@ -104,7 +111,7 @@ final class RollbackDetector implements LogWriter.Companion {
             history.onRecorded(beginning);
         } catch (StoreFullException e) {
             LOG.error("{}: {}", noSpace(), e.getMessage());
-            engine.saveRecord(StoreHistory.record(beginning), () -> history.onRecorded(beginning));
+            workers.saveRecord(StoreHistory.record(beginning), () -> history.onRecorded(beginning));
         }
     }
 
@@ -122,7 +129,7 @@ final class RollbackDetector implements LogWriter.Companion {
     /** Whether this host runs an initial member whose peers all know this store as the first one of its host. */
     synchronized boolean hasBootstrapped() {
         return bootstrapped.stream()
-                .anyMatch(hosts -> engine.incarnations().missing(hosts).isEmpty());
+                .anyMatch(hosts -> incarnations.missing(hosts).isEmpty());
     }
 
     /** Where this host's store is, on record. */
@@ -180,7 +187,7 @@ final class RollbackDetector implements LogWriter.Companion {
 
     /** There is a connection to that host: it is told where this store is. */
     void onConnected(String otherHostId) {
-        engine.worker(0).post(new WorkerEvent.SendHostMessage(otherHostId, new HostMessage.StoreAt(history.now())));
+        workers.get(0).post(new WorkerEvent.SendHostMessage(otherHostId, new HostMessage.StoreAt(history.now())));
     }
 
     /** Tells all hosts where this store is, about once a second: until one has heard it, it counts nothing from here. */
@@ -194,7 +201,7 @@ final class RollbackDetector implements LogWriter.Companion {
     }
 
     private void note(String otherHostId, StorePoint point) {
-        engine.saveRecord(SeenStores.record(otherHostId, point), () -> seen.onRecorded(otherHostId, point));
+        workers.saveRecord(SeenStores.record(otherHostId, point), () -> seen.onRecorded(otherHostId, point));
     }
 
     private synchronized void onRollback(String witness, StorePoint point) {
@@ -205,7 +212,7 @@ final class RollbackDetector implements LogWriter.Companion {
         rollbackReason = why;
         disableHost(why);
         byte[] record = RecordCodec.encode(new SeenRecord(witness, point));
-        engine.saveRecord(new RecordWrite(ROLLBACK_KEY, record), () -> {});
+        workers.saveRecord(new RecordWrite(ROLLBACK_KEY, record), () -> {});
     }
 
     /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
@@ -228,7 +235,7 @@ final class RollbackDetector implements LogWriter.Companion {
      */
     private synchronized void onFormerStore(SeenRecord former) {
         formerStore = former;
-        if (!engine.joins() && hasBootstrapped()) {
+        if (!joinRecord.isSet() && hasBootstrapped()) {
             onRollback(former.hostId(), former.point());
         }
     }
@@ -247,7 +254,7 @@ final class RollbackDetector implements LogWriter.Companion {
 
     private void disableHost(String why) {
         LOG.error("{}", why);
-        engine.postToAll(new WorkerEvent.HostDisabled(why));
+        workers.postToAll(new WorkerEvent.HostDisabled(why));
     }
 
     private static String words(String host, String witness, StorePoint point) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * Both sides of {@link io.flotilla.Groups#checkConsistency}. The coordinator tells each replica a random token,
  * proposes a {@linkplain Markers marker} with that token, and collects the hashes. Thread safe.
  */
-final class ConsistencyChecks {
+public final class ConsistencyChecks {
     /** Request: group id, token and timeout in nanoseconds. */
     private static final String EXPECT = "flotilla.check.expect";
     /** Request: token. Answer: log index, then the hash. */
@@ -44,7 +44,7 @@ final class ConsistencyChecks {
     /** By token. Guarded by {@code this}. */
     private final Map<Long, Probe> probes = new TreeMap<>();
 
-    ConsistencyChecks(Engine engine, RequestAdmission requests, GroupCalls calls, HostCalls hosts) {
+    public ConsistencyChecks(Engine engine, RequestAdmission requests, GroupCalls calls, HostCalls hosts) {
         this.engine = engine;
         this.requests = requests;
         this.calls = calls;

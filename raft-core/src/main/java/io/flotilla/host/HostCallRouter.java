@@ -25,7 +25,7 @@ public final class HostCallRouter implements HostCalls {
     private final RequestAdmission requests;
     private final Map<String, Service> services = new ConcurrentSkipListMap<>();
 
-    HostCallRouter(Engine engine, RequestAdmission requests) {
+    public HostCallRouter(Engine engine, RequestAdmission requests) {
         this.engine = engine;
         this.requests = requests;
     }

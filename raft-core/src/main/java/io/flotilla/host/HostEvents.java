@@ -18,6 +18,7 @@ public final class HostEvents implements GroupEvents {
     /** No event arrives before this is set: no replica is started, and {@link #hasResolver} is false. */
     private final CompletableFuture<ReplicaLifecycle> lifecycle = new CompletableFuture<>();
 
+    private final CompletableFuture<ReplicaJoins> joins = new CompletableFuture<>();
     private final CompletableFuture<GroupCallServer> server = new CompletableFuture<>();
     private final CompletableFuture<HostCallRouter> hostCalls = new CompletableFuture<>();
     private final CompletableFuture<ReplicaCatalog> catalog = new CompletableFuture<>();
@@ -31,8 +32,10 @@ public final class HostEvents implements GroupEvents {
             Engine running,
             ReplicaCatalog records,
             ReplicaLifecycle replicas,
+            ReplicaJoins invitations,
             GroupCallServer calls,
             HostCallRouter services) {
+        joins.complete(invitations);
         hostCalls.complete(services);
         engine.complete(running);
         catalog.complete(records);
@@ -47,7 +50,7 @@ public final class HostEvents implements GroupEvents {
 
     @Override
     public void onInvited(Invitation invitation) {
-        lifecycle.join().onInvited(invitation);
+        joins.join().onInvited(invitation);
     }
 
     @Override

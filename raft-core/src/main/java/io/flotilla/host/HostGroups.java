@@ -2,30 +2,43 @@ package io.flotilla.host;
 
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupInfo;
 import io.flotilla.Groups;
 import io.flotilla.LeaderInfo;
 import io.flotilla.RecordedReplica;
+import io.flotilla.SnapshotInfo;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.Engine;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.EngineThreads;
+import io.flotilla.request.ReadyRequest;
+import io.flotilla.request.Request;
+import io.flotilla.request.SnapshotRequest;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Groups}. */
 public final class HostGroups implements Groups {
+    private final Engine engine;
+    private final RequestAdmission requests;
     private final ReplicaCatalog catalog;
     private final ReplicaRegistry replicas;
     private final ReplicaLifecycle lifecycle;
@@ -33,13 +46,17 @@ public final class HostGroups implements Groups {
     private final InactiveMembers inactiveMembers;
     private final ConsistencyChecks checks;
 
-    HostGroups(
+    public HostGroups(
+            Engine engine,
+            RequestAdmission requests,
             ReplicaCatalog catalog,
             ReplicaRegistry replicas,
             ReplicaLifecycle lifecycle,
             GroupCalls calls,
             InactiveMembers inactiveMembers,
             ConsistencyChecks checks) {
+        this.engine = engine;
+        this.requests = requests;
         this.checks = checks;
         this.catalog = catalog;
         this.replicas = replicas;
@@ -144,5 +161,123 @@ public final class HostGroups implements Groups {
     @Override
     public CompletableFuture<ConsistencyReport> checkConsistency(long groupId, Duration timeout) {
         return checks.check(groupId, timeout);
+    }
+
+    @Override
+    public void startReplica(GroupConfig group, StateMachineFactory factory) {
+        Objects.requireNonNull(group, "group");
+        Objects.requireNonNull(factory, "factory");
+        EngineThreads.requireOutside("startReplica");
+        lifecycle.start(group, factory);
+    }
+
+    @Override
+    public void startReplica(long groupId, StateMachineFactory factory) {
+        lifecycle.requireOpen();
+        startReplica(lifecycle.recordedSettings(groupId), factory);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
+        return failing(() -> lifecycle.stop(groupId));
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> resume(long groupId) {
+        return failing(() -> {
+            lifecycle.requireOpen();
+            return lifecycle.resume(groupId);
+        });
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
+        return requests.submit(new ReadyRequest(groupId, Request.timeoutNs(timeout)));
+    }
+
+    @Override
+    public GroupInfo info(long groupId) {
+        return handle(groupId).info();
+    }
+
+    @Override
+    public LeaderInfo leader(long groupId) {
+        return handle(groupId).leader();
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> transferLeadership(long groupId, long targetReplicaId, Duration timeout) {
+        return calls.transfer(groupId, targetReplicaId, timeout);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> transferLeadership(long groupId, String targetHostId, Duration timeout) {
+        return calls.transfer(groupId, targetHostId, timeout);
+    }
+
+    @Override
+    public CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
+        return calls.membership(groupId, timeout);
+    }
+
+    @Override
+    public CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
+        return calls.change(
+                groupId, new MembershipEdit.Replace(new TreeMap<>(target), MembershipEdit.ANY_INDEX), timeout);
+    }
+
+    @Override
+    public CompletableFuture<Membership> reconfigure(
+            long groupId, Map<String, MemberSpec> target, long expectedMembershipIndex, Duration timeout) {
+        if (expectedMembershipIndex < 0) {
+            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
+                    "expectedMembershipIndex must be at least 0, not " + expectedMembershipIndex));
+        }
+        return calls.change(
+                groupId, new MembershipEdit.Replace(new TreeMap<>(target), expectedMembershipIndex), timeout);
+    }
+
+    @Override
+    public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
+        Objects.requireNonNull(hostId, "hostId");
+        return failing(() -> {
+            requests.requirePossibleMember(groupId, hostId);
+            return calls.change(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
+        });
+    }
+
+    @Override
+    public CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {
+        return requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)));
+    }
+
+    @Override
+    public SnapshotInfo exportSnapshot(long groupId, Path file) {
+        Objects.requireNonNull(file, "file");
+        EngineThreads.requireOutside("exportSnapshot");
+        lifecycle.requireOpen();
+        return SnapshotExport.export(engine, requests, groupId, file);
+    }
+
+    @Override
+    public boolean hasActiveVoter(long groupId) {
+        return requests.hasActiveVoter(groupId);
+    }
+
+    private ReplicaHandle handle(long groupId) {
+        ReplicaHandle handle = replicas.get(groupId);
+        if (handle == null) {
+            throw new FlotillaException.UnknownGroup(groupId);
+        }
+        return handle;
+    }
+
+    /** Turns an error that the call throws into a failed future. */
+    private static <T extends @Nullable Object> CompletableFuture<T> failing(Supplier<CompletableFuture<T>> call) {
+        try {
+            return call.get();
+        } catch (FlotillaException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 }

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -58,8 +59,9 @@ public final class HostReads implements Reads {
                 : calls.read(groupId, query, index, timeout);
     }
 
-    /** Runs a lookup on the calling thread. */
+    @Override
     public @Nullable Object stale(long groupId, Object query) {
+        Objects.requireNonNull(query, "query");
         ReplicaHandle handle = requests.fullReplica(groupId);
         if (handle.isStuck()) {
             throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, handle.statusText(), null);
@@ -144,5 +146,10 @@ public final class HostReads implements Reads {
         }
         LogEntry.Type type = cursor.kind() == EntryKind.MEMBERSHIP ? LogEntry.Type.MEMBERSHIP : LogEntry.Type.INTERNAL;
         return new LogEntry(cursor.index(), block.term(), type, new byte[0], 0, 0);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Object> linearizable(long groupId, Object query, Duration timeout) {
+        return calls.read(groupId, query, ReadRequest.READ_INDEX, timeout);
     }
 }

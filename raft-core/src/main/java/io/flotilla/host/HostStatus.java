@@ -24,6 +24,7 @@ public final class HostStatus {
     private final Engine engine;
     private final Transport transport;
     private final ReplicaLifecycle lifecycle;
+    private final ReplicaJoins joins;
     private final ReplicaRegistry replicas;
     private final Supplier<List<String>> placementProblems;
 
@@ -32,6 +33,7 @@ public final class HostStatus {
             Engine engine,
             Transport transport,
             ReplicaLifecycle lifecycle,
+            ReplicaJoins joins,
             ReplicaRegistry replicas,
             Supplier<List<String>> placementProblems) {
         this.placementProblems = placementProblems;
@@ -39,6 +41,7 @@ public final class HostStatus {
         this.engine = engine;
         this.transport = transport;
         this.lifecycle = lifecycle;
+        this.joins = joins;
         this.replicas = replicas;
     }
 
@@ -48,7 +51,7 @@ public final class HostStatus {
                 && !engine.isStoreFull()
                 && engine.pendingWriteAgeMs() < STALLED_COMMIT_MS
                 && lifecycle.failures().ofRecorded().isEmpty()
-                && lifecycle.joining().isEmpty()
+                && joins.describe().isEmpty()
                 && replicas.all().stream().allMatch(HostStatus::serves);
         return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""));
     }
@@ -83,7 +86,7 @@ public final class HostStatus {
         if (commitMs >= SLOW_COMMIT_MS) {
             lines.add("the log store has not answered for " + commitMs + " ms: the disk is slow or stalled");
         }
-        lines.addAll(lifecycle.joining());
+        lines.addAll(joins.describe());
         lifecycle
                 .failures()
                 .ofJoins()

@@ -2,6 +2,7 @@ package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.engine.Engine;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
@@ -35,15 +36,29 @@ public final class InactiveMembers {
     /** When a replica was first and last found inactive. */
     private record Period(long replicaId, long firstNs, long lastNs) {}
 
-    private final HostAssembly host;
+    private final Engine engine;
+    private final ReplicaRegistry replicas;
+    private final ReplicaLifecycle lifecycle;
+    private final GroupCalls calls;
+    private final HostCallRouter hostCalls;
     private final ReplicaCatalog catalog;
     /** By group id. Guarded by this. */
     private final Map<Long, Period> periods = new TreeMap<>();
 
-    InactiveMembers(HostAssembly host, HostCallRouter calls, ReplicaCatalog catalog) {
-        this.host = host;
+    public InactiveMembers(
+            Engine engine,
+            ReplicaRegistry replicas,
+            ReplicaCatalog catalog,
+            ReplicaLifecycle lifecycle,
+            GroupCalls calls,
+            HostCallRouter hostCalls) {
+        this.engine = engine;
+        this.replicas = replicas;
+        this.lifecycle = lifecycle;
+        this.calls = calls;
+        this.hostCalls = hostCalls;
         this.catalog = catalog;
-        calls.register(SERVICE, request -> {
+        hostCalls.register(SERVICE, request -> {
             ByteBuffer ids = ByteBuffer.wrap(request);
             boolean inactive = isInactive(new ReplicaKey(ids.getLong(), ids.getLong()));
             return CompletableFuture.completedFuture(new byte[] {(byte) (inactive ? 1 : 0)});
@@ -53,8 +68,8 @@ public final class InactiveMembers {
     /** Sets the role of a host. An inactive initial member on it is replaced by a new replica. */
     public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec spec, Duration timeout) {
         MembershipEdit edit = new MembershipEdit.OneHost(hostId, spec);
-        long deadlineNs = host.requests.nowNs() + Request.timeoutNs(timeout);
-        return Futures.then(host.calls.change(groupId, edit, timeout), result -> {
+        long deadlineNs = engine.clock().nanoTime() + Request.timeoutNs(timeout);
+        return Futures.then(calls.change(groupId, edit, timeout), result -> {
             long id = unrecordedMemberOn(result, hostId);
             if (id == 0) {
                 return CompletableFuture.completedFuture(result);
@@ -71,12 +86,12 @@ public final class InactiveMembers {
 
     private CompletableFuture<Membership> replace(ReplicaKey key, String hostId, MembershipEdit edit, long deadlineNs) {
         return remove(key, hostId, deadlineNs)
-                .thenCompose(removed -> host.calls.change(key.groupId(), edit, until(deadlineNs)));
+                .thenCompose(removed -> calls.change(key.groupId(), edit, until(deadlineNs)));
     }
 
     /** The removal may have happened, so the replacement goes on after the caller's deadline, like any other change. */
     private FlotillaException finishLater(ReplicaKey key, String hostId, MembershipEdit edit, FlotillaException cause) {
-        var unused = replace(key, hostId, edit, host.requests.nowNs() + FINISH_NS);
+        var unused = replace(key, hostId, edit, engine.clock().nanoTime() + FINISH_NS);
         return new FlotillaException.DeadlineExceeded(
                 Outcome.UNKNOWN,
                 "the replacement of " + key + " on host " + hostId + " has not finished: " + cause.getMessage()
@@ -100,23 +115,22 @@ public final class InactiveMembers {
                 .putLong(key.groupId())
                 .putLong(key.replicaId())
                 .array();
-        Duration timeout =
-                until(host.requests.nowNs() + Math.min(ANSWER_TIMEOUT_NS, deadlineNs - host.requests.nowNs()));
-        return host.hostCalls
+        Duration timeout = until(engine.clock().nanoTime()
+                + Math.min(ANSWER_TIMEOUT_NS, deadlineNs - engine.clock().nanoTime()));
+        return hostCalls
                 .call(hostId, SERVICE, request, timeout)
                 .handle((answer, failure) -> failure == null && answer.length == 1 && answer[0] == 1);
     }
 
     /** The change is conditional, so that it cannot remove a successor that a concurrent call has added. */
     private CompletableFuture<Membership> remove(ReplicaKey key, String hostId, long deadlineNs) {
-        return host.calls.membership(key.groupId(), until(deadlineNs)).thenCompose(current -> {
+        return calls.membership(key.groupId(), until(deadlineNs)).thenCompose(current -> {
             if (unrecordedMemberOn(current.membership(), hostId) != key.replicaId()) {
                 return CompletableFuture.completedFuture(current.membership());
             }
             MembershipEdit without = new MembershipEdit.Replace(
                     new MembershipEdit.OneHost(hostId, null).targetOf(current.membership()), current.index());
-            return host.calls
-                    .change(key.groupId(), without, until(deadlineNs))
+            return calls.change(key.groupId(), without, until(deadlineNs))
                     .exceptionallyCompose(cause -> Futures.typed(cause) instanceof FlotillaException.MembershipChanged
                             ? remove(key, hostId, deadlineNs)
                             : CompletableFuture.failedFuture(cause));
@@ -124,7 +138,7 @@ public final class InactiveMembers {
     }
 
     private Duration until(long deadlineNs) {
-        return Duration.ofNanos(Math.max(1, deadlineNs - host.requests.nowNs()));
+        return Duration.ofNanos(Math.max(1, deadlineNs - engine.clock().nanoTime()));
     }
 
     /** Whether this host was wiped, and the polls of placement have found its replica inactive for the grace period. */
@@ -133,7 +147,7 @@ public final class InactiveMembers {
         if (!wasWiped() || !isInactive(key)) {
             return false;
         }
-        long nowNs = host.requests.nowNs();
+        long nowNs = engine.clock().nanoTime();
         boolean continues = before != null && before.replicaId == key.replicaId() && nowNs - before.lastNs < GRACE_NS;
         long firstNs = before != null && continues ? before.firstNs : nowNs;
         periods.put(key.groupId(), new Period(key.replicaId(), firstNs, nowNs));
@@ -147,9 +161,9 @@ public final class InactiveMembers {
         }
         if (catalog.get(groupId) == null) {
             // A host with its first store is left to the group's creator, which may only be late.
-            return wasWiped() && (host.lifecycle.isLocal(groupId) || !host.lifecycle.wasEverHere(groupId));
+            return wasWiped() && (lifecycle.isLocal(groupId) || !lifecycle.wasEverHere(groupId));
         }
-        ReplicaHandle handle = host.replicas.member(groupId);
+        ReplicaHandle handle = replicas.member(groupId);
         return handle != null
                 && handle.key().equals(key)
                 && handle.status().role().equals("waiting")
@@ -157,6 +171,6 @@ public final class InactiveMembers {
     }
 
     private boolean wasWiped() {
-        return !host.engine.incarnations().knowFormerStore().isEmpty();
+        return !engine.incarnations().knowFormerStore().isEmpty();
     }
 }

@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +80,7 @@ public final class LeaderBalancer implements EngineAgent {
         List<ReplicaHandle> led = replicas.all().stream()
                 .filter(handle -> handle.leader().replicaId() == handle.config().replicaId())
                 .toList();
-        engine.broadcast(new HostMessage.LeaderCount(led.size()));
+        engine.workers().broadcast(new HostMessage.LeaderCount(led.size()));
         transfers.removeIf(CompletableFuture::isDone);
         if (nowNs - roundAtNs >= 0 && transfers.isEmpty()) {
             roundAtNs = nowNs + settings.interval().toNanos();
@@ -110,16 +109,15 @@ public final class LeaderBalancer implements EngineAgent {
     }
 
     private @Nullable String target(long groupId, Membership membership, int ownCount, Map<String, Integer> counts) {
-        Set<String> preferred = settings.preferredHosts().apply(groupId);
-        List<String> available = membership.voters().values().stream()
-                .filter(counts::containsKey)
-                .toList();
-        boolean restricted = preferred.contains(self) || available.stream().anyMatch(preferred::contains);
-        return available.stream()
-                .filter(host -> !restricted || preferred.contains(host))
+        List<String> candidates = settings.candidates(
+                groupId,
+                membership.voters().values().stream()
+                        .filter(host -> host.equals(self) || counts.containsKey(host))
+                        .toList());
+        return candidates.stream()
+                .filter(host -> !host.equals(self))
                 .min(Comparator.comparingInt(host -> counts.getOrDefault(host, 0)))
-                .filter(host ->
-                        (restricted && !preferred.contains(self)) || counts.getOrDefault(host, 0) <= ownCount - 2)
+                .filter(host -> !candidates.contains(self) || counts.getOrDefault(host, 0) <= ownCount - 2)
                 .orElse(null);
     }
 }

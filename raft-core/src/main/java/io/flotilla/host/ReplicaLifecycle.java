@@ -9,21 +9,17 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.worker.Control;
-import io.flotilla.engine.worker.GroupEvents;
-import io.flotilla.engine.worker.Invitation;
+import io.flotilla.host.ReplicaSlot.State;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
-import io.flotilla.request.CallerFuture;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.collections.Long2ObjectHashMap;
@@ -34,50 +30,29 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts and stops the replicas of a host. Thread safe.
  *
- * <p>A group has a {@link Slot} from its start until its last state machine is released, and cannot be started again
+ * <p>A group has a {@link ReplicaSlot} from its start until its last state machine is released, and cannot be started again
  * in that time. So two state machine instances of one replica never overlap. User code runs outside the lock, so a slow
  * state machine delays only its own group.
  */
-public final class ReplicaLifecycle implements GroupEvents {
+public final class ReplicaLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLifecycle.class);
     /** How long a start waits for the removed or failed replica that it replaces. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
 
     private static final CompletableFuture<@Nullable Void> DONE = CompletableFuture.completedFuture(null);
 
-    /** One run of a replica. Fields are written under the lock. */
-    private static final class Slot {
-        final StateMachineFactory factory;
-        /** The settings of a replica that waits for its invitation; otherwise null. */
-        @Nullable
-        GroupConfig joining;
-
-        /** The resolver created this slot for an invitation. */
-        boolean resolved;
-        /** Completes when the state machine that is being opened has been handed to its worker, or closed again. */
-        CompletableFuture<@Nullable Void> opened = DONE;
-        /** Null until the replica is told to stop. */
-        volatile @Nullable CompletableFuture<@Nullable Void> stopped;
-        /** The replica failed and its quarantine was lifted, so the next start replaces it. */
-        boolean resumed;
-        /** Once the replica is released, the host waits for another invitation. */
-        boolean rejoins;
-
-        Slot(StateMachineFactory factory) {
-            this.factory = factory;
-        }
-    }
-
     private final String hostId;
     private final Engine engine;
     private final ReplicaCatalog catalog;
-    private final ReplicaStarter starter;
+    final ReplicaStarter starter;
     private final @Nullable ReplicaResolver resolver;
     private final StateCleanup cleanup;
     private final StartFailures failures;
     private final ReplicaRegistry replicas;
-    private final Object lock = new Object();
-    private final Long2ObjectHashMap<Slot> slots = new Long2ObjectHashMap<>();
+    /** Guards {@link #slots} and their states. {@link ReplicaJoins} shares it. */
+    final Object lock = new Object();
+
+    final Long2ObjectHashMap<ReplicaSlot> slots = new Long2ObjectHashMap<>();
     private volatile boolean closed;
 
     public ReplicaLifecycle(
@@ -108,23 +83,23 @@ public final class ReplicaLifecycle implements GroupEvents {
         requireOpen();
         starter.validate(group);
         awaitPredecessor(groupId);
-        Slot slot = new Slot(factory);
-        CompletableFuture<@Nullable Void> opened = new CompletableFuture<>();
+        ReplicaSlot slot = new ReplicaSlot(factory, null);
+        CompletableFuture<@Nullable Void> opened;
         synchronized (lock) {
             requireOpen();
             boolean joins = group.replicaId() == GroupConfig.JOINING && catalog.get(groupId) == null;
-            Slot before = slots.get(groupId);
+            ReplicaSlot before = slots.get(groupId);
             if (before != null
                     && before.resolved
-                    && before.stopped == null
+                    && before.state() != State.STOPPING
                     && imported == null
                     && starter.repeatsInvitation(group)) {
                 return; // the resolver was faster than the group's creator
             }
-            if (before != null && (before.joining == null || before.stopped != null || !joins)) {
+            if (before != null && (!before.isJoining() || !joins)) {
                 throw occupied(groupId, before);
             }
-            if (before != null && !before.opened.isDone()) {
+            if (before != null && before.state() == State.OPENING) {
                 return; // a repeated join whose invitation has already arrived
             }
             if (joins) {
@@ -132,13 +107,13 @@ public final class ReplicaLifecycle implements GroupEvents {
                 return;
             }
             slots.put(groupId, slot);
-            slot.opened = opened;
+            opened = slot.beginOpening();
         }
         try {
             activate(slot, starter.prepare(group, factory, imported, () -> isCancelled(slot)));
         } catch (RuntimeException | Error e) {
             synchronized (lock) {
-                if (slot.stopped == null) {
+                if (slot.state() != State.STOPPING) {
                     slots.remove(groupId);
                 }
             }
@@ -147,7 +122,7 @@ public final class ReplicaLifecycle implements GroupEvents {
             }
             throw e;
         } finally {
-            opened.complete(null);
+            endOpening(slot, opened);
         }
     }
 
@@ -162,8 +137,7 @@ public final class ReplicaLifecycle implements GroupEvents {
 
     /** Called under the lock. */
     private void awaitInvitation(GroupConfig group, StateMachineFactory factory) {
-        Slot slot = new Slot(factory);
-        slot.joining = group;
+        ReplicaSlot slot = new ReplicaSlot(factory, group);
         slots.put(group.groupId(), slot);
         replicas.remove(group.groupId());
         engine.expect(group.groupId());
@@ -172,7 +146,7 @@ public final class ReplicaLifecycle implements GroupEvents {
     private void awaitPredecessor(long groupId) {
         CompletableFuture<@Nullable Void> stopped;
         synchronized (lock) {
-            Slot slot = slots.get(groupId);
+            ReplicaSlot slot = slots.get(groupId);
             ReplicaHandle handle = replicas.get(groupId);
             if (slot == null || handle == null || !(slot.resumed || handle.isRemoved())) {
                 return;
@@ -192,10 +166,10 @@ public final class ReplicaLifecycle implements GroupEvents {
         }
     }
 
-    private FlotillaException occupied(long groupId, Slot slot) {
+    private FlotillaException occupied(long groupId, ReplicaSlot slot) {
         ReplicaHandle handle = replicas.get(groupId);
         String state;
-        if (slot.stopped != null) {
+        if (slot.state() == State.STOPPING) {
             state = "is stopping; wait for the future of stopReplica";
         } else if (handle == null) {
             state = "is already starting or joining; stop it first";
@@ -207,28 +181,35 @@ public final class ReplicaLifecycle implements GroupEvents {
         return new FlotillaException.InvalidRequest("the replica of group " + groupId + " on this host " + state);
     }
 
-    private boolean isCancelled(Slot slot) {
-        return closed || slot.stopped != null;
+    boolean isCancelled(ReplicaSlot slot) {
+        return closed || slot.state() == State.STOPPING;
     }
 
     /** Hands a replica to its worker, unless it was stopped while its state machine opened. */
-    private void activate(Slot slot, ReplicaStarter.Prepared prepared) {
+    void activate(ReplicaSlot slot, ReplicaStarter.Prepared prepared) {
         ReplicaHandle handle = prepared.command().handle();
         synchronized (lock) {
             if (!isCancelled(slot)) {
                 prepared.entry().settings = handle.config();
                 catalog.put(prepared.entry());
                 replicas.put(handle);
-                engine.worker(handle.worker()).submit(prepared.command());
+                engine.workers().get(handle.worker()).submit(prepared.command());
                 failures.clear(handle.config().groupId());
-                slot.joining = null;
-                slot.opened = DONE;
+                slot.onActivated();
                 return;
             }
         }
         MachineOpener.close(handle.key(), handle.machine()::close);
         requireOpen();
         throw new FlotillaException.Stopped(Outcome.NOT_APPLIED, handle.key() + " was stopped while it was starting");
+    }
+
+    /** Ends what {@link ReplicaSlot#beginOpening} began, whether or not the replica was activated. */
+    void endOpening(ReplicaSlot slot, CompletableFuture<@Nullable Void> opened) {
+        synchronized (lock) {
+            slot.endOpening(opened);
+        }
+        opened.complete(null);
     }
 
     /** The settings with which the group's replica was last started here. */
@@ -242,90 +223,7 @@ public final class ReplicaLifecycle implements GroupEvents {
         return entry.settings;
     }
 
-    @Override
-    public void onInvited(Invitation invitation) {
-        long groupId = invitation.groupId();
-        boolean current = invitation.replicaId() > catalog.removedReplica(groupId)
-                && invitation.replicaId() != invitation.leaderId()
-                && !engine.destroyed().contains(groupId)
-                && failures.mayJoin(groupId);
-        if (current) {
-            resolve(groupId);
-        }
-        CompletableFuture<@Nullable Void> opened = new CompletableFuture<>();
-        Slot slot;
-        GroupConfig group;
-        synchronized (lock) {
-            slot = slots.get(groupId);
-            if (!current || slot == null || slot.joining == null || isCancelled(slot) || !slot.opened.isDone()) {
-                engine.worker(engine.workerOf(groupId)).submit(new Control.Declined(groupId));
-                return;
-            }
-            group = slot.joining;
-            slot.opened = opened;
-        }
-        try {
-            starter.validate(group);
-            activate(slot, starter.prepareInvited(invitation, group, slot.factory, () -> isCancelled(slot)));
-            engine.onJoined();
-            LOG.info(
-                    "[{}:{}] is joining its group, invited by host {}",
-                    groupId,
-                    invitation.replicaId(),
-                    invitation.leaderHost());
-        } catch (FlotillaException e) {
-            onJoinFailed(groupId, slot, e);
-        } finally {
-            opened.complete(null);
-        }
-    }
-
-    /** The leader repeats its invitation, so the join is tried again after a pause. */
-    private void onJoinFailed(long groupId, Slot slot, FlotillaException cause) {
-        synchronized (lock) {
-            if (isCancelled(slot)) {
-                return;
-            }
-            if (slot.resolved) {
-                slots.remove(groupId);
-            }
-            if (failures.onJoinFailed(groupId, String.valueOf(cause.getMessage()))) {
-                LOG.error("cannot join group {}, and will retry: {}", groupId, cause.getMessage(), cause);
-            }
-            engine.worker(engine.workerOf(groupId)).submit(new Control.Declined(groupId));
-        }
-    }
-
-    /** Asks the resolver about a group that has no replica here, and registers a join if it accepts. */
-    private void resolve(long groupId) {
-        if (resolver == null || !isVacant(groupId)) {
-            return;
-        }
-        try {
-            StateMachineFactory factory = resolver.factory(groupId);
-            if (factory == null) {
-                return;
-            }
-            Slot slot = new Slot(factory);
-            slot.resolved = true;
-            slot.joining = resolver.settings(GroupConfig.joining(groupId));
-            if (slot.joining.groupId() != groupId) {
-                throw new IllegalArgumentException("its settings are for group " + slot.joining.groupId());
-            }
-            synchronized (lock) {
-                if (isVacant(groupId)) {
-                    slots.put(groupId, slot);
-                    replicas.remove(groupId);
-                }
-            }
-        } catch (Throwable e) { // whatever user code throws
-            if (failures.onJoinFailed(groupId, "the resolver failed, so the invitation is declined: " + e)) {
-                LOG.warn("the resolver failed for group {}, so its invitation is declined: {}", groupId, e.toString());
-            }
-        }
-    }
-
-    private boolean isVacant(long groupId) {
+    boolean isVacant(long groupId) {
         synchronized (lock) {
             return !slots.containsKey(groupId) && catalog.get(groupId) == null;
         }
@@ -336,24 +234,24 @@ public final class ReplicaLifecycle implements GroupEvents {
         return !isVacant(groupId) || catalog.removedReplica(groupId) != 0;
     }
 
-    @Override
     public void onInstalling(ReplicaHandle handle, InitialState next) {
         long groupId = handle.config().groupId();
         CompletableFuture<@Nullable Void> released = MachineOpener.release(handle);
         if (!released.isDone()) {
             // A lookup is still running in the old state machine.
-            var unused = released.thenRun(() -> engine.worker(handle.worker()).submit(new Control.Released(handle)));
+            var unused =
+                    released.thenRun(() -> engine.workers().get(handle.worker()).submit(new Control.Released(handle)));
             return;
         }
-        CompletableFuture<@Nullable Void> opened = new CompletableFuture<>();
+        CompletableFuture<@Nullable Void> opened;
         ReplicaCatalog.Entry entry = catalog.get(groupId);
-        Slot slot;
+        ReplicaSlot slot;
         synchronized (lock) {
             slot = slots.get(groupId);
             if (slot == null || entry == null || isCancelled(slot) || replicas.get(groupId) != handle) {
                 return;
             }
-            slot.opened = opened;
+            opened = slot.beginOpening();
         }
         try {
             activate(slot, starter.prepareInstalled(entry, handle, slot.factory, next, () -> isCancelled(slot)));
@@ -366,27 +264,28 @@ public final class ReplicaLifecycle implements GroupEvents {
                         failures.onOpenFailed(groupId, String.valueOf(e.getMessage()));
                     }
                 }
-                engine.worker(handle.worker()).submit(new Control.NotRecovered(handle, String.valueOf(e.getMessage())));
+                engine.workers()
+                        .get(handle.worker())
+                        .submit(new Control.NotRecovered(handle, String.valueOf(e.getMessage())));
             }
         } finally {
-            opened.complete(null);
+            endOpening(slot, opened);
         }
     }
 
     /** Releases a removed replica. Its handle stays registered, so that callers can still see the role "removed". */
-    @Override
     public void onRemoved(ReplicaKey key) {
         synchronized (lock) {
             catalog.onRemoved(key);
             engine.incarnations().initialStores().forget(key.groupId());
-            Slot slot = slots.get(key.groupId());
+            ReplicaSlot slot = slots.get(key.groupId());
             ReplicaHandle handle = replicas.get(key.groupId());
             if (!closed && slot != null && handle != null && handle.key().equals(key)) {
                 // A delayed invitation for a cancelled addition must not use up the join, and an initial member
                 // that was rejected can only join.
                 slot.rejoins = resolver == null
                         && !handle.isDestroyed()
-                        && slot.stopped == null
+                        && slot.state() != State.STOPPING
                         && handle.info().lastIndex() == 0;
                 var unused = release(key.groupId(), slot, handle);
             }
@@ -399,10 +298,11 @@ public final class ReplicaLifecycle implements GroupEvents {
         if (replicas.get(groupId) == null && entry == null) {
             throw new FlotillaException.UnknownGroup(groupId);
         }
-        return engine.saveRecord(groupId, new RecordWrite(RecordKeys.quarantineKey(groupId), null))
+        return engine.workers()
+                .saveRecord(groupId, new RecordWrite(RecordKeys.quarantineKey(groupId), null))
                 .thenRun(() -> {
                     synchronized (lock) {
-                        Slot slot = slots.get(groupId);
+                        ReplicaSlot slot = slots.get(groupId);
                         ReplicaHandle handle = replicas.get(groupId);
                         if (entry != null) {
                             entry.quarantine = null;
@@ -419,10 +319,10 @@ public final class ReplicaLifecycle implements GroupEvents {
     public CompletableFuture<@Nullable Void> stop(long groupId) {
         synchronized (lock) {
             requireOpen(); // under the lock, so that close either refuses this stop or answers it
-            Slot slot = slots.get(groupId);
+            ReplicaSlot slot = slots.get(groupId);
             ReplicaHandle handle = replicas.remove(groupId);
             failures.clear(groupId);
-            if (handle == null && (slot == null || slot.stopped != null)) {
+            if (handle == null && (slot == null || slot.state() == State.STOPPING)) {
                 return CompletableFuture.failedFuture(new FlotillaException.UnknownGroup(groupId));
             }
             return (slot == null ? DONE : release(groupId, slot, handle)).copy();
@@ -430,17 +330,16 @@ public final class ReplicaLifecycle implements GroupEvents {
     }
 
     /** Called under the lock. Idempotent. */
-    private CompletableFuture<@Nullable Void> release(long groupId, Slot slot, @Nullable ReplicaHandle handle) {
-        CompletableFuture<@Nullable Void> earlier = slot.stopped;
+    private CompletableFuture<@Nullable Void> release(long groupId, ReplicaSlot slot, @Nullable ReplicaHandle handle) {
+        CompletableFuture<@Nullable Void> earlier = slot.stopped();
         if (earlier != null) {
             return earlier;
         }
-        CompletableFuture<@Nullable Void> stopped = new CallerFuture<>();
-        slot.stopped = stopped;
+        CompletableFuture<@Nullable Void> stopped = slot.beginStopping();
         failures.clear(groupId);
         CompletableFuture<@Nullable InitialState> left = new CompletableFuture<>();
         var unused = left.handle((restart, cause) -> restart)
-                .thenCombine(slot.opened, (restart, nothing) -> restart)
+                .thenCombine(slot.opened(), (restart, nothing) -> restart)
                 .thenCompose(restart -> handle == null
                         ? DONE
                         : MachineOpener.release(handle).thenRun(() -> catalog.onStopped(handle, restart)))
@@ -462,7 +361,7 @@ public final class ReplicaLifecycle implements GroupEvents {
                         }
                     });
                 });
-        engine.worker(engine.workerOf(groupId)).submit(new Control.Stop(groupId, left));
+        engine.workers().of(groupId).submit(new Control.Stop(groupId, left));
         return stopped;
     }
 
@@ -474,23 +373,23 @@ public final class ReplicaLifecycle implements GroupEvents {
     /** Deletes a stopped replica. The group's slot stays occupied until that is done. */
     CompletableFuture<@Nullable Void> delete(long groupId) {
         requireOpen();
-        CompletableFuture<@Nullable Void> deleted = new CallerFuture<>();
+        CompletableFuture<@Nullable Void> deleted;
         ReplicaCatalog.Entry entry;
         synchronized (lock) {
             entry = catalog.get(groupId);
-            Slot before = slots.get(groupId);
+            ReplicaSlot before = slots.get(groupId);
             if (entry == null || before != null) {
                 return CompletableFuture.failedFuture(
                         before != null ? occupied(groupId, before) : new FlotillaException.UnknownGroup(groupId));
             }
-            Slot slot = new Slot(WitnessMachine.FACTORY); // never opened
-            slot.stopped = deleted;
+            ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null); // never opened
+            deleted = slot.beginStopping();
             failures.clear(groupId);
             slots.put(groupId, slot);
         }
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
         RemovedRecord tombstone = new RemovedRecord(groupId, entry.group.replicaId(), entry.group.groupUid());
-        engine.worker(engine.workerOf(groupId)).submit(new Control.Delete(tombstone, entry.snapshot, durable));
+        engine.workers().of(groupId).submit(new Control.Delete(tombstone, entry.snapshot, durable));
         return Futures.relay(
                 durable.thenRun(() -> catalog.onRemoved(entry.key()))
                         .thenCompose(nothing -> cleanup.start(entry.key()))
@@ -509,12 +408,9 @@ public final class ReplicaLifecycle implements GroupEvents {
             return true;
         }
         synchronized (lock) {
-            Slot slot = slots.get(groupId);
+            ReplicaSlot slot = slots.get(groupId);
             return replicas.member(groupId) != null
-                    || (slot != null
-                            && slot.joining != null
-                            && !failures.hasFailedToJoin(groupId)
-                            && slot.stopped == null);
+                    || (slot != null && slot.isJoining() && !failures.hasFailedToJoin(groupId));
         }
     }
 
@@ -527,30 +423,12 @@ public final class ReplicaLifecycle implements GroupEvents {
         SortedSet<Long> groups = new TreeSet<>();
         synchronized (lock) {
             slots.forEach((group, slot) -> {
-                if (!slot.opened.isDone() && replicas.get(group) == null) {
+                if (!slot.opened().isDone() && replicas.get(group) == null) {
                     groups.add(group);
                 }
             });
         }
         return groups;
-    }
-
-    /** Describes each pending join. */
-    List<String> joining() {
-        Map<Long, String> lines = new TreeMap<>();
-        synchronized (lock) {
-            slots.forEach((group, slot) -> {
-                if (slot.joining != null && slot.stopped == null) {
-                    lines.put(
-                            group,
-                            "group " + group
-                                    + (failures.hasFailedToJoin(group)
-                                            ? " waits for another attempt to join"
-                                            : " has not added this host as a member yet"));
-                }
-            });
-        }
-        return List.copyOf(lines.values());
     }
 
     /** Refuses further starts and cancels those in progress. */
@@ -564,7 +442,7 @@ public final class ReplicaLifecycle implements GroupEvents {
     public CompletableFuture<?> startsEnded() {
         synchronized (lock) {
             return CompletableFuture.allOf(slots.values().stream()
-                    .map(slot -> slot.opened)
+                    .map(slot -> slot.opened())
                     .filter(opened -> !opened.isDone())
                     .toArray(CompletableFuture<?>[]::new));
         }
@@ -572,12 +450,12 @@ public final class ReplicaLifecycle implements GroupEvents {
 
     /** Fails the stops that still wait for user code after the host has closed. */
     public void abandonStops() {
-        List<Slot> remaining;
+        List<ReplicaSlot> remaining;
         synchronized (lock) {
             remaining = List.copyOf(slots.values());
         }
-        for (Slot slot : remaining) {
-            CompletableFuture<?> stopped = slot.stopped;
+        for (ReplicaSlot slot : remaining) {
+            CompletableFuture<?> stopped = slot.stopped();
             if (stopped != null) {
                 stopped.completeExceptionally(
                         new FlotillaException.Stopped(Outcome.UNKNOWN, "host " + hostId + " is closed"));
@@ -585,7 +463,7 @@ public final class ReplicaLifecycle implements GroupEvents {
         }
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         return closed;
     }
 

@@ -280,7 +280,7 @@ public final class ReplicaStarter {
         MachineOpener.close(entry.key(), machine::close);
         // Recorded first, so that a half-restored state machine is not trusted after a crash.
         SnapshotRecord installing = snapshot.withInstalling(true);
-        engine.await(engine.saveRecord(snapshot.groupId(), write(installing)), RECORD_TIMEOUT);
+        engine.await(engine.workers().saveRecord(snapshot.groupId(), write(installing)), RECORD_TIMEOUT);
         entry.snapshot = installing;
         return machines.open(entry.key(), factory, installing, stop);
     }
@@ -370,7 +370,7 @@ public final class ReplicaStarter {
         return new ReplicaHandle(
                 group.withoutFounders().withReplicaId(record.replicaId()),
                 record.groupUid(),
-                engine.workerOf(group.groupId()),
+                engine.workers().numberOf(group.groupId()),
                 record.founding(),
                 machine,
                 engine.memory());

@@ -95,7 +95,7 @@ public final class RequestAdmission {
     }
 
     private void enqueue(Request request) {
-        if (!engine.worker(engine.workerOf(request.groupId())).offer(request)) {
+        if (!engine.workers().of(request.groupId()).offer(request)) {
             request.reject(Inbox.full());
         }
     }

@@ -42,7 +42,8 @@ final class StateCleanup {
         }
         try {
             resolver.deleteState(key.groupId(), key.replicaId());
-            var unused = engine.saveRecord(key.groupId(), new RecordWrite(RecordKeys.cleanupKey(key.groupId()), null));
+            var unused = engine.workers()
+                    .saveRecord(key.groupId(), new RecordWrite(RecordKeys.cleanupKey(key.groupId()), null));
         } catch (Throwable e) { // whatever user code throws
             LOG.error("{} ReplicaResolver.deleteState failed; it is called again when the host is next opened", key, e);
         }

@@ -3,7 +3,11 @@ package io.flotilla.model;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The syntax of host ids. */
+/**
+ * The syntax of host ids.
+ *
+ * @hidden
+ */
 public final class HostIds {
     private static final int MAX_LENGTH = 255;
     private static final Pattern VALID = Pattern.compile("[A-Za-z0-9._-]+");

@@ -4,7 +4,11 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** What the engine tells a replica's protocol. Never crosses the wire. */
+/**
+ * What the engine tells a replica's protocol. Never crosses the wire.
+ *
+ * @hidden
+ */
 public sealed interface LocalInput {
     /** Time has passed: look at the deadlines. Harmless when early. */
     record Tick() implements LocalInput {}

@@ -4,7 +4,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A requested membership change, independent of the membership to which it will be applied. */
+/**
+ * A requested membership change, independent of the membership to which it will be applied.
+ *
+ * @hidden
+ */
 public sealed interface MembershipEdit {
     /** In place of an expected membership index: the change is unconditional. */
     long ANY_INDEX = -1;

@@ -2,7 +2,11 @@ package io.flotilla.model;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A limit on bytes that many groups share, such as those of proposals or of received frames. Thread safe. */
+/**
+ * A limit on bytes that many groups share, such as those of proposals or of received frames. Thread safe.
+ *
+ * @hidden
+ */
 public final class MemoryBudget {
     private final long limitBytes;
     private final AtomicLong lentBytes = new AtomicLong();

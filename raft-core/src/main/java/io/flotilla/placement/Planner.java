@@ -1,6 +1,7 @@
 package io.flotilla.placement;
 
 import io.flotilla.ReplicaRole;
+import io.flotilla.config.LeaderBalancing;
 import io.flotilla.model.MemberRole;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,7 +10,10 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +28,7 @@ public final class Planner {
 
     private final PlacementConfig config;
     private final ClusterView view;
+    private final LeaderBalancing leaders;
     private final Map<String, PlannedHost> hosts = new TreeMap<>();
     private final Map<String, Integer> zones = new TreeMap<>();
     private final List<PlannedHost> available;
@@ -32,7 +37,8 @@ public final class Planner {
     /** The groups that may be changed. */
     private final List<PlannedGroup> groups = new ArrayList<>();
 
-    private Planner(PlacementConfig config, ClusterView view) {
+    private Planner(PlacementConfig config, ClusterView view, LeaderBalancing leaders) {
+        this.leaders = leaders;
         this.config = config;
         this.view = view;
         List<PlannedHost> members = config.hosts().keySet().stream()
@@ -51,7 +57,12 @@ public final class Planner {
 
     /** Returns at most one move per group, the most urgent first. Any subset of them can be carried out. */
     public static List<Move> plan(PlacementConfig config, ClusterView view) {
-        return new Planner(config, view).plan();
+        return plan(config, view, LeaderBalancing.DEFAULT);
+    }
+
+    /** As {@link #plan(PlacementConfig, ClusterView)}, and moves leaders to the preferred hosts of {@code leaders}. */
+    public static List<Move> plan(PlacementConfig config, ClusterView view, LeaderBalancing leaders) {
+        return new Planner(config, view, leaders).plan();
     }
 
     private List<Move> plan() {
@@ -268,6 +279,7 @@ public final class Planner {
                         config.manages(group.groupId()) && !group.leader().isEmpty())
                 .forEach(group -> host(group.leader()).load++);
         Comparator<Move> order = byGain();
+        Set<Long> misplaced = new TreeSet<>();
         for (PlannedGroup group : groups) {
             if (group.isCounted() && !group.observed.isMoving()) {
                 group.hosts.clear();
@@ -275,6 +287,9 @@ public final class Planner {
                         .filter(replica ->
                                 replica.state() == ReplicaRole.FOLLOWER || replica.state() == ReplicaRole.LEADER)
                         .forEach(replica -> group.hosts.add(host(replica.hostId())));
+                if (restrictToCandidates(group)) {
+                    misplaced.add(group.observed.groupId());
+                }
                 host(group.leader).movable.add(group);
             }
         }
@@ -292,8 +307,29 @@ public final class Planner {
                         Move.Reason.LEADER,
                         List.of(group.observed.leader()),
                         List.of(group.leader)))
-                .sorted(order)
+                .sorted(Comparator.<Move, Boolean>comparing(move -> !misplaced.contains(move.groupId()))
+                        .thenComparing(order))
                 .toList();
+    }
+
+    /** Keeps only the hosts that may lead the group. Returns true if its leadership has to move to one of them. */
+    private boolean restrictToCandidates(PlannedGroup group) {
+        PlannedHost leader = host(group.leader);
+        List<String> usable = Stream.concat(
+                        Stream.of(leader),
+                        group.hosts.stream().filter(host -> host.isAvailable() && host.state.acceptsLeaders()))
+                .map(host -> host.id)
+                .toList();
+        List<String> candidates = leaders.candidates(group.observed.groupId(), usable);
+        group.hosts.removeIf(host -> !candidates.contains(host.id));
+        if (candidates.contains(leader.id)) {
+            return false;
+        }
+        PlannedHost next = Collections.min(group.hosts);
+        leader.load--;
+        next.load++;
+        group.leader = next.id;
+        return true;
     }
 
     /**

@@ -16,7 +16,6 @@ import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
-import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
@@ -58,10 +57,6 @@ public final class Replica extends Scheduled {
 
     private boolean touched;
     private boolean retired;
-    /** The next heartbeat of a quiet leader is due then. */
-    private long quietUntilNs = Long.MIN_VALUE;
-    /** A leader that has nothing to say but that it is there. */
-    private boolean quiet;
 
     /**
      * A replica whose protocol is {@code raft}.
@@ -232,11 +227,6 @@ public final class Replica extends Scheduled {
         requests().addMembershipCall(request);
     }
 
-    /** Someone wants a snapshot. */
-    public void snapshot(SnapshotRequest request) {
-        snapshots.add(request);
-    }
-
     /** Apply work came back. */
     public void onApplied(ApplyTask task, long nowNs) {
         requests().onApplied(task, nowNs);
@@ -254,21 +244,6 @@ public final class Replica extends Scheduled {
         requests().serveReads();
     }
 
-    /** The state that is saved is captured: updates go on beside the rest. */
-    public void onCaptured() {
-        snapshots.onCaptured();
-    }
-
-    /** A save has ended, well or not. @return true if its file is to be put on record */
-    public boolean onSaved(SnapshotTask task, long nowNs) {
-        return snapshots.onSaved(task, nowNs);
-    }
-
-    /** What was saved is durable and on record: the log may forget it. */
-    public void onRecorded(SnapshotTask task, SnapshotRecord record) {
-        snapshots.onRecorded(task, record);
-    }
-
     /** The log reader answered. {@code member} 0: for apply. */
     public void onRange(long member, long low, List<EntryBlock> blocks, long nowNs) {
         if (member == 0) {
@@ -284,7 +259,7 @@ public final class Replica extends Scheduled {
     public void process(long nowNs) {
         touched = false;
         iterationNs = nowNs;
-        quiet = quiet && raft.isQuiet();
+        sleep.quiet = sleep.quiet && raft.isQuiet();
         if (failure != null) {
             return;
         }
@@ -377,26 +352,6 @@ public final class Replica extends Scheduled {
             handle.publishDestruction();
             services.onRemoved(this);
         }
-    }
-
-    /** The leader asks which snapshot is here, since its host sends as many as it may. */
-    public void onSnapshotWanted(HostRequest.SnapshotWanted wanted, String fromHost) {
-        offers().onWanted(wanted, fromHost);
-    }
-
-    /** Another member has a snapshot. */
-    public void onSnapshotHeld(HostRequest.SnapshotHeld held, String fromHost, long nowNs) {
-        offers().onHeld(held, fromHost, nowNs);
-    }
-
-    /** A host fetches this snapshot: the log behind it is kept for a while. */
-    public void onServed(SnapshotRecord snapshot, long nowNs) {
-        snapshots.onServed(snapshot, nowNs);
-    }
-
-    /** This snapshot was found damaged: another takes its place. */
-    public void onDamaged(SnapshotRecord snapshot) {
-        snapshots.onDamaged(snapshot);
     }
 
     private void onLeadership(boolean transferred) {
@@ -525,7 +480,11 @@ public final class Replica extends Scheduled {
         return requests;
     }
 
-    private SnapshotOffers offers() {
+    public Snapshots snapshots() {
+        return snapshots;
+    }
+
+    public SnapshotOffers offers() {
         if (offers == null) {
             offers = new SnapshotOffers(this, snapshots, services);
         }
@@ -580,16 +539,5 @@ public final class Replica extends Scheduled {
     /** The replica never acts again, so it gives its state machine no more work. */
     public void retire() {
         retired = true;
-    }
-
-    /** A leader's heartbeat has left: if it has nothing else to say, the next one is due at {@code untilNs} only. */
-    public void deferHeartbeat(long untilNs) {
-        quiet = raft.isQuiet();
-        quietUntilNs = untilNs;
-    }
-
-    /** True if the common heartbeat at {@code nowNs} may pass over this leader. */
-    public boolean isHeartbeatDeferred(long nowNs, boolean evenIfBusy) {
-        return (quiet || evenIfBusy) && quietUntilNs > nowNs;
     }
 }

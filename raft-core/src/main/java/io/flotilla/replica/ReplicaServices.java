@@ -41,7 +41,7 @@ public interface ReplicaServices {
     /** True if a snapshot thread is free, which {@link #save} then takes; if not, the replica acts again when one may be. */
     boolean tryReserveSnapshotThread(Replica replica);
 
-    /** Saves a machine on a snapshot thread; answered by {@link Replica#onCaptured}, {@link Replica#onSaved} and {@link Replica#onRecorded}. */
+    /** Saves a machine on a snapshot thread; answered by {@link Snapshots#onCaptured}, {@link Snapshots#onSaved} and {@link Snapshots#onRecorded}. */
     void save(SnapshotTask task);
 
     /** Where snapshots are kept. */

@@ -3,7 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.model.Membership;
 import org.jspecify.annotations.Nullable;
 
-/** The step worker's notes on the hibernation of one replica. Owned by that worker. */
+/** The step worker's state for the hibernation and heartbeat pacing of one replica. Owned by that worker. */
 public final class SleepState {
     /** In every phase but {@link #AWAKE} the replica has no timer and sends nothing. */
     public enum Phase {
@@ -41,6 +41,11 @@ public final class SleepState {
     public boolean used;
     /** While awake, the protocol time of its start, its waking, or its last request or append; otherwise when it was suspended. */
     public long sinceNs;
+
+    /** Whether it is a leader with nothing to send but heartbeats. */
+    public boolean quiet;
+    /** When the next heartbeat of a quiet leader is due. */
+    public long heartbeatDueNs = Long.MIN_VALUE;
 
     public boolean isAwake() {
         return phase == Phase.AWAKE;

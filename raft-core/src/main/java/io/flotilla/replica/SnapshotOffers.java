@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * Owned by the step worker.
  */
-final class SnapshotOffers {
+public final class SnapshotOffers {
     /** What another member has said counts for so long; then it is asked again. */
     private static final long FRESH_NS = 10_000_000_000L;
     /** So many questions without an answer, and the next member is asked. */
@@ -167,7 +167,7 @@ final class SnapshotOffers {
     }
 
     /** A leader asks which snapshot is here. */
-    void onWanted(SnapshotWanted wanted, String fromHost) {
+    public void onWanted(SnapshotWanted wanted, String fromHost) {
         if (raft.leaderId() == 0 || replica.handle().isWitness() || !fromHost.equals(replica.hostOf(raft.leaderId()))) {
             return;
         }
@@ -192,7 +192,7 @@ final class SnapshotOffers {
     }
 
     /** Another member has a snapshot: it says so itself to a leader, and a leader to whom it is to help. */
-    void onHeld(SnapshotHeld said, String fromHost, long nowNs) {
+    public void onHeld(SnapshotHeld said, String fromHost, long nowNs) {
         if (raft.role() == RoleKind.LEADER) {
             if (fromHost.equals(said.hostId()) && fromHost.equals(replica.hostOf(said.source()))) {
                 held = said;

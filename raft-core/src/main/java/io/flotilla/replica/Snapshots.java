@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *   due, or asked for ──▶ room on a snapshot thread ──▶ updates held ──▶ captured ──▶ file durable ──▶ on record ──▶ the log may forget
  * </pre>
  */
-final class Snapshots {
+public final class Snapshots {
     private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
 
     /** After a snapshot that was given up; doubled each time, up to five minutes. */
@@ -112,7 +112,7 @@ final class Snapshots {
 
     // ---- callers ----------------------------------------------------------------------------------------------------
 
-    void add(SnapshotRequest request) {
+    public void add(SnapshotRequest request) {
         if (callers.size() >= MAX_CALLERS) {
             services.fail(
                     request,
@@ -184,7 +184,7 @@ final class Snapshots {
     }
 
     /** Another host fetches this one. */
-    void onServed(SnapshotRecord snapshot, long nowNs) {
+    public void onServed(SnapshotRecord snapshot, long nowNs) {
         SnapshotRecord before = served;
         if (before == null || snapshot.index() < before.index()) {
             served = snapshot;
@@ -194,7 +194,7 @@ final class Snapshots {
     }
 
     /** This one cannot be used. */
-    void onDamaged(SnapshotRecord snapshot) {
+    public void onDamaged(SnapshotRecord snapshot) {
         if (snapshot.equals(handle.snapshot())) {
             damaged = snapshot;
             wanted = true;
@@ -280,7 +280,7 @@ final class Snapshots {
     }
 
     /** The state is captured: updates go on. */
-    void onCaptured() {
+    public void onCaptured() {
         feed.hold(false);
     }
 
@@ -295,7 +295,7 @@ final class Snapshots {
     }
 
     /** The thread is done. @return true if there is a file to be put on record */
-    boolean onSaved(SnapshotTask task, long nowNs) {
+    public boolean onSaved(SnapshotTask task, long nowNs) {
         saving = false;
         feed.hold(false);
         Throwable failure = task.failure();
@@ -332,7 +332,7 @@ final class Snapshots {
     }
 
     /** The file is on record. */
-    void onRecorded(SnapshotTask task, SnapshotRecord record) {
+    public void onRecorded(SnapshotTask task, SnapshotRecord record) {
         underWay = null;
         failures = 0;
         handle.publishSnapshotFailure(null);

@@ -12,10 +12,13 @@ import io.flotilla.ProposalResult;
 import io.flotilla.ReplicaRole;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.LeaderBalancing;
+import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -104,5 +107,54 @@ class LeaderPlacementTest {
         fleet.stage.runFor(20_000);
 
         assertThat(leaders(fleet)).containsExactly(2L, 2L, 8L);
+    }
+
+    @Test
+    void placementHonoursPreferredHostsWhileTheyCanLead() {
+        // An interval of a day keeps the hosts' own balancers out of this test.
+        Fleet fleet =
+                placedFleet(new LeaderBalancing(Duration.ofDays(1), 1, group -> group <= 8 ? Set.of("h3") : Set.of()));
+        fleet.until(() -> placedLeaders(fleet).equals(List.of(2L, 2L, 8L)));
+
+        fleet.await(fleet.host(3).drain(TIMEOUT));
+        fleet.stage.runFor(10_000);
+        assertThat(placedLeaders(fleet)).containsExactly(6L, 6L, 0L);
+
+        fleet.host(3).undrain();
+        fleet.until(() -> placedLeaders(fleet).equals(List.of(2L, 2L, 8L)));
+        long changes = fleet.host(1).info().counters().getOrDefault("leader_changes", 0L);
+        fleet.stage.runFor(10_000);
+        assertThat(fleet.host(1).info().counters()).containsEntry("leader_changes", changes);
+    }
+
+    @Test
+    void placementBalancesAlthoughPreferredHostsThrows() {
+        Fleet fleet = placedFleet(new LeaderBalancing(Duration.ofDays(1), 1, group -> {
+            throw new IllegalStateException("no answer");
+        }));
+        fleet.stage.runFor(20_000);
+
+        assertThat(placedLeaders(fleet)).containsExactly(4L, 4L, 4L);
+    }
+
+    private static Fleet placedFleet(LeaderBalancing balancing) {
+        Fleet fleet =
+                new Fleet(IN_MEMORY, (host, config) -> config.placement(true).leaderBalancing(balancing));
+        IntStream.rangeClosed(1, GROUPS).forEach(group -> fleet.create(group, 3));
+        List<String> hosts = List.of("h1", "h2", "h3");
+        IntStream.rangeClosed(1, 3).forEach(host -> fleet.host(host).placement().bootstrap(hosts));
+        Map<String, PlacementConfig.Host> members = new TreeMap<>();
+        hosts.forEach(host -> members.put(host, new PlacementConfig.Host("", "", false)));
+        PlacementConfig config = PlacementConfig.of(1, GROUPS, 3, members);
+        fleet.await(fleet.host(1).placement().update(config, TIMEOUT));
+        return fleet;
+    }
+
+    private static List<Long> placedLeaders(Fleet fleet) {
+        return IntStream.rangeClosed(1, 3)
+                .mapToObj(host -> fleet.host(host).info().groups().stream()
+                        .filter(info -> info.groupId() <= GROUPS && info.replicaRole() == ReplicaRole.LEADER)
+                        .count())
+                .toList();
     }
 }

@@ -200,7 +200,7 @@ public final class RequestRouter {
         } else if (request instanceof TransferRequest transfer) {
             groups.guarded(replica, transfer, Replica::transfer);
         } else if (request instanceof SnapshotRequest snapshot) {
-            replica.snapshot(snapshot);
+            replica.snapshots().add(snapshot);
         } else {
             replica.membershipCall(request);
         }

@@ -77,7 +77,7 @@ public final class SnapshotScheduler {
 
     /** The state is captured: updates go on beside the rest. */
     public void onCaptured(SnapshotTask task) {
-        task.replica().onCaptured();
+        task.replica().snapshots().onCaptured();
         groups.touchIfHere(task.replica());
     }
 
@@ -85,7 +85,7 @@ public final class SnapshotScheduler {
     public void onSaved(SnapshotWork work, long nowNs) {
         SnapshotTask task = work.task();
         Replica replica = task.replica();
-        boolean good = replica.onSaved(task, nowNs);
+        boolean good = replica.snapshots().onSaved(task, nowNs);
         groups.touchIfHere(replica);
         if (!good) {
             end(work, task.failure() == null ? task.name() : null);
@@ -109,7 +109,7 @@ public final class SnapshotScheduler {
     private void onRecorded(SnapshotWork work, SnapshotRecord record) {
         Replica replica = work.task().replica();
         SnapshotRecord before = replica.handle().snapshot();
-        replica.onRecorded(work.task(), record);
+        replica.snapshots().onRecorded(work.task(), record);
         counters.onSnapshot();
         LOG.debug("{} took a snapshot: {}", replica.key(), record);
         groups.touchIfHere(replica);

@@ -111,7 +111,7 @@ public final class SnapshotSender {
             refuse(part, toHost, "the host has reached its limit of concurrent snapshot transfers; try again");
         } else {
             upload.usedNs = timers.nowNs();
-            replica.onServed(upload.record, timers.nowNs());
+            replica.snapshots().onServed(upload.record, timers.nowNs());
             upload.ended = part.offset() + length(upload, part) == upload.record.length();
             if (upload.ended) {
                 transfers.sent().give(upload.slot());
@@ -201,7 +201,7 @@ public final class SnapshotSender {
                 end(upload);
             }
         }
-        replica.onDamaged(record);
+        replica.snapshots().onDamaged(record);
         groups.touchIfHere(replica);
     }
 

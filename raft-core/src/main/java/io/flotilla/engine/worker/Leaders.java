@@ -7,6 +7,7 @@ import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Support.Heartbeats;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;
+import io.flotilla.replica.SleepState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,14 +125,17 @@ public final class Leaders {
     }
 
     private boolean isDue(Replica leader, Heartbeats kind) {
-        return neededBy(leader) == kind && !leader.isHeartbeatDeferred(timers.nowNs(), sendsFewer);
+        SleepState state = leader.sleep();
+        boolean deferred = (state.quiet || sendsFewer) && state.heartbeatDueNs > timers.nowNs();
+        return neededBy(leader) == kind && !deferred;
     }
 
     private void sendRound(Replica leader) {
         groups.input(leader, HEARTBEAT_DUE);
         leader.roundNs = timers.protocolNowNs();
         // Only a whole timeout of silence starts an election, so an idle leader sends three rounds in that time.
-        leader.deferHeartbeat(timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs());
+        leader.sleep().quiet = leader.raft().isQuiet();
+        leader.sleep().heartbeatDueNs = timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs();
         groups.policy().onHeartbeat(leader);
     }
 

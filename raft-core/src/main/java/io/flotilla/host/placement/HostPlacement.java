@@ -4,7 +4,6 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.host.Futures;
-import io.flotilla.host.HostAssembly;
 import io.flotilla.host.ReplicaStarter;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.ClusterView;
@@ -34,7 +33,7 @@ public final class HostPlacement implements Placement {
     /** A host that is not polled for this long reads the configuration itself: it may have been removed. */
     private static final long UNPOLLED_NS = 5_000_000_000L;
 
-    private final HostAssembly host;
+    private final PlacementContext host;
     private final String self;
     private volatile @Nullable PlacementConfig cached;
     /** Another host has shown a different version. */
@@ -43,11 +42,11 @@ public final class HostPlacement implements Placement {
     private volatile long polledNs;
     private volatile List<String> problems = List.of();
 
-    public HostPlacement(HostAssembly host, Map<String, byte[]> records) {
+    public HostPlacement(PlacementContext host, Map<String, byte[]> records) {
         this.host = host;
-        this.self = host.engine.identity().hostId();
+        this.self = host.engine().identity().hostId();
         this.cached = ConfigCodec.decode(records.get(RECORD_KEY));
-        this.polledNs = host.engine.clock().nanoTime();
+        this.polledNs = host.engine().clock().nanoTime();
     }
 
     /** Starts the recorded metadata replica, and returns the driver for the caller to run. */
@@ -56,11 +55,11 @@ public final class HostPlacement implements Placement {
         if (known != null) {
             dial(known);
         }
-        host.groups
+        host.groups()
                 .startAll(group -> group == METADATA_GROUP ? MetadataMachine.FACTORY : null)
                 .forEach((group, failure) -> LOG.error("the metadata replica cannot be started", failure));
-        host.hostCalls.register(Survey.SERVICE, request -> report(ByteBuffer.wrap(request)));
-        host.hostCalls.register(Survey.DELETED_SERVICE, request -> reportDeleted(ByteBuffer.wrap(request)));
+        host.hostCalls().register(Survey.SERVICE, request -> report(ByteBuffer.wrap(request)));
+        host.hostCalls().register(Survey.DELETED_SERVICE, request -> reportDeleted(ByteBuffer.wrap(request)));
         return new PlacementDriver(host, this);
     }
 
@@ -68,19 +67,20 @@ public final class HostPlacement implements Placement {
         byte[] flags = new byte[request.remaining() / (2 * Long.BYTES)];
         for (int i = 0; i < flags.length; i++) {
             ReplicaKey key = new ReplicaKey(request.getLong(), request.getLong());
-            flags[i] = (byte) (host.groups.isDeleted(key) ? 1 : host.inactiveMembers.isOverdue(key) ? 2 : 0);
+            flags[i] = (byte)
+                    (host.groups().isDeleted(key) ? 1 : host.inactiveMembers().isOverdue(key) ? 2 : 0);
         }
         return CompletableFuture.completedFuture(flags);
     }
 
     private CompletableFuture<byte[]> report(ByteBuffer request) {
-        String failure = host.engine.failure();
+        String failure = host.engine().failure();
         if (failure != null) {
             throw ReplicaStarter.hostDisabledError(self, failure);
         }
         long version = request.getLong();
         if (version != 0) {
-            polledNs = host.engine.clock().nanoTime();
+            polledNs = host.engine().clock().nanoTime();
             outdated = version != version();
         }
         return CompletableFuture.completedFuture(HostReport.encodePage(host, request.getLong()));
@@ -90,11 +90,13 @@ public final class HostPlacement implements Placement {
     public synchronized void bootstrap(Collection<String> hostIds) {
         EngineThreads.requireOutside("Placement.bootstrap");
         List<String> sorted = hostIds.stream().sorted().toList();
-        if (sorted.contains(self) && !host.lifecycle.wasEverHere(METADATA_GROUP)) {
+        if (sorted.contains(self) && !host.lifecycle().wasEverHere(METADATA_GROUP)) {
             SortedMap<Long, String> members = new TreeMap<>();
             sorted.forEach(id -> members.put(members.size() + 1L, id));
-            host.lifecycle.start(
-                    GroupConfig.founding(METADATA_GROUP, sorted.indexOf(self) + 1L, members), MetadataMachine.FACTORY);
+            host.lifecycle()
+                    .start(
+                            GroupConfig.founding(METADATA_GROUP, sorted.indexOf(self) + 1L, members),
+                            MetadataMachine.FACTORY);
         }
     }
 
@@ -106,7 +108,7 @@ public final class HostPlacement implements Placement {
     @Override
     public CompletableFuture<@Nullable PlacementConfig> read(Duration timeout) {
         long before = version();
-        return Futures.map(host.calls.query(METADATA_GROUP, new byte[0], false, timeout), answer -> {
+        return Futures.map(host.calls().query(METADATA_GROUP, new byte[0], false, timeout), answer -> {
             PlacementConfig config = ConfigCodec.decode(answer);
             if (config != null) {
                 learn(config, before);
@@ -117,7 +119,7 @@ public final class HostPlacement implements Placement {
 
     @Override
     public CompletableFuture<PlacementConfig> update(PlacementConfig next, Duration timeout) {
-        long startNs = host.engine.clock().nanoTime();
+        long startNs = host.engine().clock().nanoTime();
         return Futures.then(read(timeout), current -> {
             long version = current == null ? 0 : current.version();
             if (version != next.version()) {
@@ -129,14 +131,14 @@ public final class HostPlacement implements Placement {
             }
             return replace(
                     next.withHosts(hosts),
-                    timeout.minusNanos(host.engine.clock().nanoTime() - startNs));
+                    timeout.minusNanos(host.engine().clock().nanoTime() - startNs));
         });
     }
 
     CompletableFuture<PlacementConfig> replace(PlacementConfig next, Duration timeout) {
         PlacementConfig stored = next.withVersion(next.version() + 1);
         byte[] bytes = ConfigCodec.encode(stored);
-        return host.requests
+        return host.requests()
                 .propose(METADATA_GROUP, bytes.length, bytes, null, 0, timeout, Routing.FORWARD)
                 .thenApply(result -> {
                     if (result.value() != next.version()) {
@@ -157,16 +159,16 @@ public final class HostPlacement implements Placement {
         PlacementConfig known = cached;
         Set<String> hosts =
                 new TreeSet<>(known == null ? List.of(self) : known.hosts().keySet());
-        Survey survey = new Survey(host.hostCalls, host.engine::runOnPool, version, timeout);
+        Survey survey = new Survey(host.hostCalls(), host.engine()::runOnPool, version, timeout);
         if (version != 0) {
-            survey.include(new TreeMap<>(host.transport.connections())
+            survey.include(new TreeMap<>(host.transport().connections())
                     .entrySet().stream()
                             .filter(peer -> peer.getValue().connected() && !hosts.contains(peer.getKey()))
                             .map(Map.Entry::getKey)
                             .toList());
         }
         return Futures.map(survey.ask(hosts), view -> {
-            host.lifecycle.requireOpen(); // a closing host sees every peer as down
+            host.lifecycle().requireOpen(); // a closing host sees every peer as down
             return view;
         });
     }
@@ -205,14 +207,15 @@ public final class HostPlacement implements Placement {
                     config.version(),
                     config.replicas(),
                     config.hosts().size());
-            var unused = host.engine.saveRecord(
-                    METADATA_GROUP, new WriteBatch.RecordWrite(RECORD_KEY, ConfigCodec.encode(config)));
+            var unused = host.engine()
+                    .workers()
+                    .saveRecord(METADATA_GROUP, new WriteBatch.RecordWrite(RECORD_KEY, ConfigCodec.encode(config)));
         }
     }
 
     private void dial(PlacementConfig config) {
         Map<String, String> addresses = new TreeMap<>();
         config.hosts().forEach((id, each) -> addresses.put(id, each.address()));
-        host.engine.addresses().onPlacement(addresses);
+        host.engine().addresses().onPlacement(addresses);
     }
 }

@@ -4,7 +4,6 @@ import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.PeerIncarnations;
-import io.flotilla.host.HostAssembly;
 import io.flotilla.host.HostStatus;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.Member;
@@ -66,9 +65,9 @@ final class HostReport {
     private boolean listsAllProblems;
 
     /** Encodes the replicas from {@code firstGroup} on, as many as fit a page. */
-    static byte[] encodePage(HostAssembly host, long firstGroup) {
-        Engine engine = host.engine;
-        Collection<ReplicaHandle> replicas = host.replicas.all();
+    static byte[] encodePage(PlacementContext host, long firstGroup) {
+        Engine engine = host.engine();
+        Collection<ReplicaHandle> replicas = host.replicas().all();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         KnownStores stores = engine.incarnations().stores();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -92,20 +91,20 @@ final class HostReport {
         return bytes.toByteArray();
     }
 
-    private static void writeProblems(DataOutputStream out, HostAssembly host, Collection<ReplicaHandle> replicas)
+    private static void writeProblems(DataOutputStream out, PlacementContext host, Collection<ReplicaHandle> replicas)
             throws IOException {
-        boolean stalled = host.engine.pendingWriteAgeMs() >= HostStatus.SLOW_COMMIT_MS;
-        out.writeUTF(host.engine.isStoreFull() ? "the disk is full" : stalled ? "the log store has stalled" : "");
-        List<Long> stopped = host.groups.stopped(ClusterView.Host.MAX_STOPPED_GROUPS);
+        boolean stalled = host.engine().pendingWriteAgeMs() >= HostStatus.SLOW_COMMIT_MS;
+        out.writeUTF(host.engine().isStoreFull() ? "the disk is full" : stalled ? "the log store has stalled" : "");
+        List<Long> stopped = host.groups().stopped(ClusterView.Host.MAX_STOPPED_GROUPS);
         out.writeInt(stopped.size());
         for (long groupId : stopped) {
             out.writeLong(groupId);
         }
         Map<Long, String> problems = new LinkedHashMap<>();
         Map<Long, String> leaderProblems = new TreeMap<>();
-        host.lifecycle.opening().forEach(group -> problems.put(group, ""));
-        problems.putAll(host.lifecycle.failures().ofJoins());
-        problems.putAll(host.lifecycle.failures().ofRecorded());
+        host.lifecycle().opening().forEach(group -> problems.put(group, ""));
+        problems.putAll(host.lifecycle().failures().ofJoins());
+        problems.putAll(host.lifecycle().failures().ofRecorded());
         for (ReplicaHandle handle : replicas) {
             ReplicaStatus status = handle.status();
             boolean learner = status.role().equals("learner");
@@ -120,8 +119,8 @@ final class HostReport {
                 leaderProblems.put(handle.config().groupId(), snapshotFailure);
             }
         }
-        boolean backlog =
-                host.engine.hasQueuedRecoveries() && !host.lifecycle.failures().handlesInvitations();
+        boolean backlog = host.engine().hasQueuedRecoveries()
+                && !host.lifecycle().failures().handlesInvitations();
         out.writeBoolean(problems.size() <= MAX_PROBLEMS && !backlog);
         write(out, problems);
         write(out, leaderProblems);

@@ -1,6 +1,6 @@
 package io.flotilla.host.placement;
 
-import io.flotilla.host.HostAssembly;
+import io.flotilla.config.LeaderBalancing;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.placement.ClusterView;
@@ -43,8 +43,9 @@ final class PlacementDriver implements EngineAgent {
 
     private record Transfer(String toHost, CompletableFuture<?> result) {}
 
-    private final HostAssembly host;
+    private final PlacementContext host;
     private final HostPlacement placement;
+    private final LeaderBalancing leaders;
     private final Obstacles obstacles = new Obstacles();
     private final List<CompletableFuture<?>> inFlight = new ArrayList<>();
     /** The transfers in {@link #inFlight}, whose results are looked at in the next round. */
@@ -54,11 +55,13 @@ final class PlacementDriver implements EngineAgent {
     private long tickAtNs;
     private long roundAtNs;
     private long plannedVersion;
+    private boolean preferenceFailed;
 
-    PlacementDriver(HostAssembly host, HostPlacement placement) {
+    PlacementDriver(PlacementContext host, HostPlacement placement) {
         this.host = host;
         this.placement = placement;
-        tickAtNs = host.engine.clock().nanoTime();
+        this.leaders = host.leaderBalancing().withPreferredHosts(this::preferredHosts);
+        tickAtNs = host.engine().clock().nanoTime();
         roundAtNs = tickAtNs;
     }
 
@@ -74,7 +77,7 @@ final class PlacementDriver implements EngineAgent {
 
     @Override
     public int doWork() {
-        long nowNs = host.engine.clock().nanoTime();
+        long nowNs = host.engine().clock().nanoTime();
         if (nowNs - tickAtNs >= 0) {
             tickAtNs = nowNs + TICK_NS;
             inFlight.removeIf(CompletableFuture::isDone);
@@ -90,7 +93,7 @@ final class PlacementDriver implements EngineAgent {
     }
 
     private void advance(long nowNs) {
-        ReplicaHandle metadata = host.replicas.get(Placement.METADATA_GROUP);
+        ReplicaHandle metadata = host.replicas().get(Placement.METADATA_GROUP);
         CompletableFuture<Round> finished = round;
         round = null;
         transfers.stream()
@@ -124,7 +127,7 @@ final class PlacementDriver implements EngineAgent {
             return;
         }
         ClusterView view = obstacles.update(config, observed.view, nowNs);
-        List<Move> moves = obstacles.order(Planner.plan(config, view), view, nowNs);
+        List<Move> moves = obstacles.order(Planner.plan(config, view, leaders), view, nowNs);
         Set<Long> planned = new TreeSet<>();
         moves.stream().filter(move -> move.reason() != Move.Reason.LEADER).forEach(move -> planned.add(move.groupId()));
         placement.publishProblems(obstacles.describe(config, view, planned, nowNs));
@@ -137,6 +140,20 @@ final class PlacementDriver implements EngineAgent {
         roundAtNs = inFlight.isEmpty()
                 ? nowNs + IDLE_NS + IDLE_NS_PER_GROUP * view.groups().size()
                 : nowNs;
+    }
+
+    /** A failure in the application's function must not stop placement. */
+    private Set<String> preferredHosts(long groupId) {
+        try {
+            return Set.copyOf(host.leaderBalancing().preferredHosts().apply(groupId));
+        } catch (Throwable e) { // whatever user code throws
+            if (!preferenceFailed) {
+                LOG.warn(
+                        "preferredHosts failed for group {}, so any host may lead it; this is logged once", groupId, e);
+            }
+            preferenceFailed = true;
+            return Set.of();
+        }
     }
 
     private void start(List<Move> moves, Set<Long> planned, PlacementConfig config, ClusterView view) {
@@ -187,7 +204,7 @@ final class PlacementDriver implements EngineAgent {
     }
 
     private void transfer(long groupId, String toHost) {
-        CompletableFuture<?> result = host.calls.transfer(groupId, toHost, TIMEOUT);
+        CompletableFuture<?> result = host.calls().transfer(groupId, toHost, TIMEOUT);
         transfers.add(new Transfer(toHost, result));
         inFlight.add(result);
     }
@@ -203,8 +220,8 @@ final class PlacementDriver implements EngineAgent {
         move.to().forEach(id -> target.put(id, MemberSpec.voter("")));
         // The plan rests on the leader's view of lost members, which this host's replica may not share.
         // A timeout leaves the change pending, and the next round sees it.
-        inFlight.add(host.calls.changeOnLeader(
-                move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), TIMEOUT));
+        inFlight.add(host.calls()
+                .changeOnLeader(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), TIMEOUT));
     }
 
     private void dropEmptyHosts(PlacementConfig config, ClusterView view) {

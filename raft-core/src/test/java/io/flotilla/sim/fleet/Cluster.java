@@ -2,7 +2,6 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
-import io.flotilla.config.LeaderBalancing;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Link;
 import io.flotilla.sim.SeededNumbers;
@@ -60,7 +59,7 @@ final class Cluster {
         }
         stage.configure((hostId, config) -> config.resolver(host(hostId).application)
                 .placement(settings.placement())
-                .leaderBalancing(settings.balancer() ? LeaderBalancing.DEFAULT : null));
+                .leaderBalancing(settings.leaderBalancing()));
         if (settings.lowersLogMemory()) {
             world.network().observeMessages(message -> hosts.forEach(host -> host.memory.onSent(message)));
         }

@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostHealth;
 import io.flotilla.ReplicaRole;
+import io.flotilla.config.LeaderBalancing;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.placement.ClusterView;
@@ -14,6 +15,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -110,6 +113,8 @@ final class Convergence {
                 return hostId + " does not have configuration " + config.version();
             }
         }
+        LeaderBalancing balancing =
+                Objects.requireNonNullElse(cluster.settings.leaderBalancing(), LeaderBalancing.DEFAULT);
         Map<String, Integer> replicas = new TreeMap<>();
         List<ClusterView.Group> observed = new ArrayList<>();
         for (GroupModel group : cluster.groups.values()) {
@@ -120,13 +125,20 @@ final class Convergence {
                 if (!isPlaced(config, group, hosts)) {
                     return group + " is on " + hosts + ", against " + config;
                 }
+                Set<String> preferred = balancing.preferredHosts().apply(group.id);
+                if (config.balancing().maxTransfers() > 0
+                        && hosts.stream().anyMatch(host -> preferred.contains(host) && staying.contains(host))
+                        && !preferred.contains(leader.leader().hostId())) {
+                    return group + " is led on " + leader.leader().hostId() + ", not on its preferred host "
+                            + preferred;
+                }
                 hosts.forEach(host -> replicas.merge(host, 1, Integer::sum));
                 observed.add(view(leader));
             }
         }
         SortedMap<String, ClusterView.Host> up = new TreeMap<>();
         cluster.hosts.forEach(host -> up.put(host.id, ClusterView.Host.UP));
-        List<Move> moves = Planner.plan(config, new ClusterView(up, observed));
+        List<Move> moves = Planner.plan(config, new ClusterView(up, observed), balancing);
         return moves.isEmpty() ? null : "the fleet is not balanced, with replicas " + replicas + ": " + moves;
     }
 

@@ -1,12 +1,15 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.config.LeaderBalancing;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of one run, drawn from its seed.
@@ -94,6 +97,15 @@ record FleetSettings(
                         EngineConfig.DEFAULT.maxBytesInMemory(),
                         numbers.chance(90))
                 .withMaxElections((int) numbers.pick(1, 2, 256));
+    }
+
+    /** Null without a balancer. With placement, every second group has a preferred host. */
+    @Nullable
+    LeaderBalancing leaderBalancing() {
+        return balancer
+                ? LeaderBalancing.DEFAULT.withPreferredHosts(
+                        group -> placement && group % 2 == 0 ? Set.of("h" + (group % 3 + 1)) : Set.of())
+                : null;
     }
 
     boolean lowersLogMemory() {

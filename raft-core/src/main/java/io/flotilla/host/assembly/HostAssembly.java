@@ -1,4 +1,4 @@
-package io.flotilla.host;
+package io.flotilla.host.assembly;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
@@ -13,8 +13,27 @@ import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.engine.runtime.SystemClock;
 import io.flotilla.engine.runtime.Uninterruptible;
+import io.flotilla.host.ConsistencyChecks;
+import io.flotilla.host.GroupCallServer;
+import io.flotilla.host.GroupCalls;
+import io.flotilla.host.HostCallRouter;
+import io.flotilla.host.HostEvents;
+import io.flotilla.host.HostGroups;
+import io.flotilla.host.HostLog;
+import io.flotilla.host.HostMonitor;
+import io.flotilla.host.HostReads;
+import io.flotilla.host.HostStatus;
+import io.flotilla.host.InactiveMembers;
+import io.flotilla.host.LeaderBalancer;
+import io.flotilla.host.MachineOpener;
+import io.flotilla.host.ReplicaCatalog;
+import io.flotilla.host.ReplicaJoins;
+import io.flotilla.host.ReplicaLifecycle;
+import io.flotilla.host.ReplicaRegistry;
+import io.flotilla.host.RequestAdmission;
 import io.flotilla.host.placement.HostPlacement;
 import io.flotilla.host.placement.MetadataMachine;
+import io.flotilla.host.placement.PlacementContext;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -80,11 +99,14 @@ public final class HostAssembly {
             this.engine = running;
             ReplicaCatalog catalog = new ReplicaCatalog(store, engine.snapshots());
             this.lifecycle = new ReplicaLifecycle(config, engine, catalog, replicas, resolver);
+            ReplicaJoins joins = new ReplicaJoins(engine, catalog, replicas, lifecycle, resolver);
             this.requests = new RequestAdmission(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
             this.hostCalls = new HostCallRouter(engine, requests);
-            this.inactiveMembers = new InactiveMembers(this, hostCalls, catalog);
+            this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
             this.groups = new HostGroups(
+                    engine,
+                    requests,
                     catalog,
                     replicas,
                     lifecycle,
@@ -92,10 +114,10 @@ public final class HostAssembly {
                     inactiveMembers,
                     new ConsistencyChecks(engine, requests, calls, hostCalls));
             this.reads = new HostReads(requests, calls, store);
-            this.status =
-                    new HostStatus(config.hostId(), engine, transport, lifecycle, replicas, this::placementProblems);
-            events.connect(engine, catalog, lifecycle, new GroupCallServer(requests), hostCalls);
-            this.placement = config.placement() ? new HostPlacement(this, store.records()) : null;
+            this.status = new HostStatus(
+                    config.hostId(), engine, transport, lifecycle, joins, replicas, this::placementProblems);
+            events.connect(engine, catalog, lifecycle, joins, new GroupCallServer(requests), hostCalls);
+            this.placement = config.placement() ? new HostPlacement(placementContext(), store.records()) : null;
             store.releaseRecovered();
             startAgents(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
@@ -147,6 +169,20 @@ public final class HostAssembly {
         }
     }
 
+    private PlacementContext placementContext() {
+        return new PlacementContext(
+                engine,
+                transport,
+                replicas,
+                lifecycle,
+                requests,
+                calls,
+                hostCalls,
+                groups,
+                inactiveMembers,
+                Objects.requireNonNullElse(config.leaderBalancing(), LeaderBalancing.DEFAULT));
+    }
+
     private List<String> placementProblems() {
         return placement == null ? List.of() : placement.problems();
     }
@@ -177,13 +213,13 @@ public final class HostAssembly {
         } catch (FlotillaException.Stopped e) {
             return CompletableFuture.failedFuture(e);
         }
-        return engine.drain(timeoutNs);
+        return engine.workers().drain(timeoutNs);
     }
 
     /** Does nothing once the host is closing, so that it cannot end the drain of {@link #close}. */
     public void undrain() {
         if (!lifecycle.isClosed()) {
-            engine.undrain();
+            engine.workers().undrain();
         }
     }
 

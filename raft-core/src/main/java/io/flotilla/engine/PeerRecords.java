@@ -1,0 +1,69 @@
+package io.flotilla.engine;
+
+import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.spi.WriteBatch;
+import org.jspecify.annotations.Nullable;
+
+/** Persists what handshakes and host messages say about peers: store incarnations, features and addresses. Thread safe. */
+record PeerRecords(
+        PeerIncarnations incarnations, AddressBook addresses, RollbackDetector rollbackDetector, StepWorkers workers) {
+    /** A peer's handshake was accepted. */
+    void onHandshake(Handshake remote) {
+        String hostId = remote.hostId();
+        if (incarnations.featuresOf(hostId) != remote.features()) {
+            save(RecordKeys.featuresKey(hostId), new StoredRecord.FeaturesRecord(hostId, remote.features()), () -> {});
+        }
+        saveIfAny(incarnations.reports().onHandshake(remote));
+        incarnations.onHandshake(hostId, remote.storeIncarnation(), remote.features());
+        pin(hostId, remote.storeIncarnation());
+        if (addresses.onHandshake(remote)) {
+            save(AddressBook.key(hostId), new StoredRecord.AddressRecord(remote.address()), () -> {});
+        }
+    }
+
+    /** Persists a peer's store incarnation. The peer is notified once that is durable. */
+    private void pin(String hostId, long incarnation) {
+        if (incarnations.begin(hostId, incarnation)) {
+            save(RecordKeys.pinKey(hostId), new StoredRecord.PinRecord(hostId, incarnation), () -> {
+                incarnations.durable(hostId, incarnation);
+                workers.get(0).post(new WorkerEvent.Connected(hostId));
+            });
+        }
+    }
+
+    /** A peer has persisted this host's store incarnation. Replicas that wait for that start once it is recorded here. */
+    void onPinnedBy(String hostId, long incarnation) {
+        incarnations.onKnownBy(hostId, incarnation);
+        if (incarnations.wasPinnedBy(hostId, incarnation)) {
+            save(RecordKeys.pinnedByKey(hostId), new StoredRecord.PinnedByRecord(hostId, incarnation), () -> {
+                incarnations.pinnedByDurable(hostId, incarnation);
+                rollbackDetector.checkForSplitBrain();
+                workers.postToAll(new WorkerEvent.PinsChanged());
+            });
+        }
+    }
+
+    /** A peer reports the features of a third host. */
+    void onFeatures(HostMessage.PeerFeatures report) {
+        if (!incarnations.isOwn(report.hostId())) {
+            saveIfAny(incarnations.reports().onReport(report));
+        }
+    }
+
+    private void save(String key, StoredRecord record, Runnable whenDurable) {
+        workers.saveRecord(new WriteBatch.RecordWrite(key, RecordCodec.encode(record)), whenDurable);
+    }
+
+    private void saveIfAny(WriteBatch.@Nullable RecordWrite write) {
+        if (write != null) {
+            workers.saveRecord(write, () -> {});
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package io.flotilla.engine;
+
+import io.flotilla.codec.HostMessage;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.spi.Transport;
+import io.flotilla.spi.WriteBatch;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A host's step workers: which one owns a group, and the commands that go to all of them. Thread safe. */
+public final class StepWorkers {
+    private final Transport transport;
+    /** Filled before the transport and the agents start. */
+    private final List<StepWorker> workers = new ArrayList<>();
+
+    private volatile boolean draining;
+
+    StepWorkers(Transport transport) {
+        this.transport = transport;
+    }
+
+    void create(EngineContext context) {
+        for (int i = 0; i < context.config().stepWorkers(); i++) {
+            workers.add(new StepWorker(i, context));
+        }
+    }
+
+    List<StepWorker> all() {
+        return Collections.unmodifiableList(workers);
+    }
+
+    /** The step worker that owns a group. */
+    public StepWorker of(long groupId) {
+        return get(numberOf(groupId));
+    }
+
+    /** Starts to drain. Completes where user code runs, with the groups that are still led here. */
+    public CompletableFuture<List<Long>> drain(long timeoutNs) {
+        return drain(timeoutNs, true);
+    }
+
+    CompletableFuture<List<Long>> drain(long timeoutNs, boolean forCaller) {
+        CompletableFuture<List<Long>> all = new CallerFuture<>();
+        all.complete(List.of());
+        draining = true;
+        for (StepWorker worker : workers) {
+            CompletableFuture<List<Long>> done = new CompletableFuture<>();
+            all = all.thenCombine(
+                    forCaller ? worker.forCaller(done) : done,
+                    (some, more) ->
+                            Stream.concat(some.stream(), more.stream()).sorted().toList());
+            worker.submit(new Control.Drain(timeoutNs, done));
+        }
+        return all;
+    }
+
+    public void undrain() {
+        draining = false;
+        workers.forEach(worker -> worker.submit(new Control.Undrain()));
+    }
+
+    public boolean isDraining() {
+        return draining;
+    }
+
+    /** Sends a message to every connected host. */
+    public void broadcast(HostMessage message) {
+        new TreeMap<>(transport.connections()).forEach((host, connection) -> {
+            if (connection.connected()) {
+                get(0).post(new WorkerEvent.SendHostMessage(host, message));
+            }
+        });
+    }
+
+    int count() {
+        return workers.size();
+    }
+
+    /** The step worker with that number. */
+    public StepWorker get(int number) {
+        return workers.get(number);
+    }
+
+    /** The number of the step worker that owns a group. */
+    public int numberOf(long groupId) {
+        return workers.size() == 1 ? 0 : Math.floorMod((groupId * 0x9E3779B97F4A7C15L) >>> 32, workers.size());
+    }
+
+    void postToAll(WorkerEvent report) {
+        for (StepWorker worker : workers) {
+            worker.post(report);
+        }
+    }
+
+    /** Writes a record of a group, in order with the group's other writes. Completes where user code runs. */
+    public CompletableFuture<@Nullable Void> saveRecord(long groupId, WriteBatch.RecordWrite write) {
+        StepWorker owner = of(groupId);
+        CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
+        CompletableFuture<@Nullable Void> done = owner.forCaller(durable);
+        owner.submit(new Control.Save(write, durable));
+        return done;
+    }
+
+    /** Writes a host-wide metadata record. On a full disk, the write waits for space. */
+    void saveRecord(WriteBatch.RecordWrite write, Runnable whenDurable) {
+        CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
+        var unused = durable.thenRun(whenDurable);
+        get(0).submit(new Control.Save(write, durable));
+    }
+}

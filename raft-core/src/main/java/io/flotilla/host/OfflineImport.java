@@ -1,0 +1,110 @@
+package io.flotilla.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.InitialData;
+import io.flotilla.Outcome;
+import io.flotilla.SnapshotInfo;
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.codec.StoredRecord.RemovedRecord;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.TermRuns;
+import io.flotilla.snapshot.FileSnapshotStorage;
+import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.WriteBatch;
+import io.flotilla.spi.WriteBatch.RecordWrite;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.function.Function;
+
+/** Bootstraps groups from imported state for {@link io.flotilla.StoppedHost}. Not thread safe. */
+public final class OfflineImport {
+    private final StoredHost host;
+
+    public OfflineImport(StoredHost host) {
+        this.host = host;
+    }
+
+    public SnapshotInfo importSnapshot(GroupConfig founding, Path file) {
+        return bootstrap(
+                founding, storage -> SnapshotImport.copy(file, storage, host.config.deployment(), founding, false));
+    }
+
+    public SnapshotInfo importState(GroupConfig founding, InitialData data) {
+        return bootstrap(founding, storage -> {
+            SnapshotHeader header = new SnapshotHeader(
+                    founding.groupId(),
+                    data.fingerprint(),
+                    data.index(),
+                    1,
+                    data.index(),
+                    data.kind().code(),
+                    new MembershipEntry(1, 1, founding.foundingMembership()));
+            return SnapshotImport.write(
+                    header,
+                    writer -> {
+                        data.content().writeTo(writer);
+                        return writer.finish();
+                    },
+                    storage,
+                    host.config.deployment(),
+                    founding);
+        });
+    }
+
+    private SnapshotInfo bootstrap(GroupConfig founding, Function<SnapshotStorage, SnapshotImport> source) {
+        host.requireOpen();
+        long groupId = founding.groupId();
+        Map<Long, String> founders = founding.founders();
+        if (founders == null || !host.config.hostId().equals(founders.get(founding.replicaId()))) {
+            throw new FlotillaException.InvalidRequest(
+                    "group " + groupId + " needs initial members that include replica " + founding.replicaId()
+                            + " on host \"" + host.config.hostId() + "\", not " + founders);
+        }
+        ReplicaStarter.requireValidHosts(founding);
+        requireNone(groupId, founding.replicaId());
+        SnapshotImport imported = source.apply(FileSnapshotStorage.of(host.config));
+        SnapshotRecord snapshot = imported.snapshot();
+        ReplicaKey key = new ReplicaKey(groupId, founding.replicaId());
+        WriteBatch batch = new WriteBatch();
+        batch.writes().add(imported.firstWrite());
+        StoredHost.put(batch, RecordKeys.groupKey(groupId), imported.group());
+        PeerIncarnations peers = HostIdentity.readPins(host.records, host.identity());
+        RecordWrite bound = peers.initialStores().bind(imported.group(), peers.stores());
+        if (bound != null) {
+            batch.records().add(bound);
+        }
+        StoredHost.put(batch, RecordKeys.snapshotKey(groupId), snapshot);
+        StoredHost.put(
+                batch, RecordKeys.settingsKey(groupId), new StoredRecord.SettingsRecord(founding.withoutFounders()));
+        host.save(batch);
+        TermRuns terms = new TermRuns(snapshot.index(), snapshot.term());
+        host.logs.put(key, new RecoveredLog(key, snapshot.groupUid(), imported.hardState(), terms, 1));
+        return new SnapshotInfo(groupId, snapshot.index(), snapshot.term(), snapshot.length());
+    }
+
+    private void requireNone(long groupId, long replicaId) {
+        if (host.records.containsKey(RecordKeys.groupKey(groupId))) {
+            throw new FlotillaException.InvalidRequest(
+                    "group " + groupId + " already has a replica on this host, with id "
+                            + host.groupRecord(groupId).replicaId() + "; discard it first if its data is not needed");
+        }
+        if (host.records.containsKey(RecordKeys.destroyedKey(groupId))) {
+            throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
+        }
+        String removed = RecordKeys.removedKey(groupId);
+        if (host.records.containsKey(removed)
+                && host.record(removed, RemovedRecord.class).replicaId() >= replicaId) {
+            throw new FlotillaException.InvalidRequest("group " + groupId + " had replica "
+                    + host.record(removed, RemovedRecord.class).replicaId()
+                    + " on this host, and replica ids cannot be reused; give the initial members higher ids");
+        }
+    }
+}

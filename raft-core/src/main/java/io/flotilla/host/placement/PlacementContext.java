@@ -1,0 +1,29 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.config.LeaderBalancing;
+import io.flotilla.engine.Engine;
+import io.flotilla.host.GroupCalls;
+import io.flotilla.host.HostCallRouter;
+import io.flotilla.host.HostGroups;
+import io.flotilla.host.InactiveMembers;
+import io.flotilla.host.ReplicaLifecycle;
+import io.flotilla.host.ReplicaRegistry;
+import io.flotilla.host.RequestAdmission;
+import io.flotilla.spi.Transport;
+
+/**
+ * The parts of a host that placement uses.
+ *
+ * @param leaderBalancing supplies the preferred hosts; the pace of transfers is in the placement configuration
+ */
+public record PlacementContext(
+        Engine engine,
+        Transport transport,
+        ReplicaRegistry replicas,
+        ReplicaLifecycle lifecycle,
+        RequestAdmission requests,
+        GroupCalls calls,
+        HostCallRouter hostCalls,
+        HostGroups groups,
+        InactiveMembers inactiveMembers,
+        LeaderBalancing leaderBalancing) {}
