@@ -78,8 +78,8 @@ public final class Engine {
     private final SnapshotStorage snapshots;
     private final SnapshotTransfers transfers;
     private final AgentRunner threads;
-    /** User code runs on threads of its own. */
-    private final boolean appliesApart;
+    /** Whether user code runs on its own threads, not on the step workers. */
+    private final boolean hasApplyThreads;
 
     private final StepWorkers workers;
     private final List<AgentRunner.Running> stepRuns = new ArrayList<>();
@@ -98,7 +98,7 @@ public final class Engine {
     private volatile @Nullable String failure;
 
     /**
-     * Joins and starts everything. Blocks for the first commit of a new store and for binding the address.
+     * Creates and starts all parts. Blocks for the first commit of a new store, and to bind the address.
      *
      * @throws LogDbException if the store cannot be written
      * @throws TransportException if the address cannot be bound
@@ -177,7 +177,7 @@ public final class Engine {
         transport.start(dispatcher);
         AgentRunner configured = config.agentRunner();
         this.threads = configured != null ? configured : new ThreadRunner(clock, "flotilla-" + config.hostId());
-        this.appliesApart = !engine.applyWithStep();
+        this.hasApplyThreads = !engine.applyWithStep();
         startAgents(engine, configured == null);
     }
 
@@ -190,7 +190,7 @@ public final class Engine {
         storeRuns.add(writer);
         storeRuns.add(reader);
         applyPool.start(threads, this::onAgentFailure);
-        if (appliesApart) {
+        if (hasApplyThreads) {
             readPool.start(threads, this::onAgentFailure);
         }
         snapshotThreads.start(threads, this::onAgentFailure);
@@ -203,21 +203,21 @@ public final class Engine {
         }
     }
 
-    /** Runs an agent that the engine does not need: if it dies, the log says so. */
+    /** Starts an agent that the engine does not depend on. Its failure is only logged. */
     public AgentRunner.Running startAgent(EngineAgent agent) {
         return threads.start(agent, (dead, cause) -> LOG.error("agent {} died", dead.roleName(), cause));
     }
 
-    /** An agent died: nothing of this host may look alive. */
+    /** Disables the whole host, because it cannot work without one of its agents. */
     private void onAgentFailure(EngineAgent agent, Throwable cause) {
-        String words = "agent " + agent.roleName() + " died: " + cause;
-        LOG.error("{}; all replicas on this host are disabled", words, cause);
-        failure = words;
+        String text = "agent " + agent.roleName() + " died: " + cause;
+        LOG.error("{}; all replicas on this host are disabled", text, cause);
+        failure = text;
         for (StepWorker worker : workers.all()) {
             if (worker != agent) {
-                worker.post(new WorkerEvent.Fenced(words));
+                worker.post(new WorkerEvent.Fenced(text));
             } else {
-                worker.die(words, new FlotillaException.Unavailable(Outcome.UNKNOWN, words, cause));
+                worker.die(text, new FlotillaException.Unavailable(Outcome.UNKNOWN, text, cause));
             }
         }
     }
@@ -309,12 +309,11 @@ public final class Engine {
         return identity;
     }
 
-    /** Where this host keeps snapshots. */
     public SnapshotStorage snapshots() {
         return snapshots;
     }
 
-    /** What proposals of all groups may hold. */
+    /** The memory budget for the proposals of all groups. */
     public MemoryBudget memory() {
         return memory;
     }
@@ -328,7 +327,6 @@ public final class Engine {
         return incarnations;
     }
 
-    /** Who has seen whose store where. */
     RollbackDetector rollbackDetector() {
         return rollbackDetector;
     }
@@ -338,13 +336,15 @@ public final class Engine {
         return logWriter.isFull();
     }
 
-    /** Why this host as a whole takes no part; null while it does. */
+    /** Why this host is disabled; null while it is active. */
     public @Nullable String failure() {
         String breakdown = fatalFailure();
         return breakdown != null ? breakdown : rollbackDetector.rollbackReason();
     }
 
-    /** Why no replica can be started here; null while they can. One on a host that takes no part for another reason can be looked at. */
+    /**
+     * Why no replica can be started; null if they can. A host that was only rolled back still starts them, disabled.
+     */
     public @Nullable String fatalFailure() {
         return failure != null ? failure : logWriter.fenced();
     }
@@ -361,17 +361,17 @@ public final class Engine {
                 isStoreFull() ? 0 : context.storeStall().longestNs()));
     }
 
-    /** User code that does not return, in words. */
-    public List<String> stuck() {
-        List<String> words = applyPool.stuck();
-        words.addAll(readPool.stuck());
-        words.addAll(snapshotThreads.pool().stuck());
-        words.addAll(context.hashThreads().stuck());
-        words.addAll(transfers.stuck());
-        return words;
+    /** Describes each call into user code that has not returned in time. */
+    public List<String> describeStuckCalls() {
+        List<String> text = applyPool.stuck();
+        text.addAll(readPool.stuck());
+        text.addAll(snapshotThreads.pool().stuck());
+        text.addAll(context.hashThreads().stuck());
+        text.addAll(transfers.stuck());
+        return text;
     }
 
-    /** What the workers have done since the host was opened, by name. */
+    /** The counters of all workers since the host was opened, by name. */
     public SortedMap<String, Long> counters() {
         SortedMap<String, Long> all = new TreeMap<>();
         for (StepWorker worker : workers.all()) {
@@ -381,7 +381,7 @@ public final class Engine {
         return all;
     }
 
-    /** What waits, by name, without what is 0. Step workers look about once a second at what is theirs. */
+    /** The gauges of pending work that are not 0, by name. Step workers update theirs about once a second. */
     public SortedMap<String, Long> gauges() {
         Gauges all = new Gauges();
         for (StepWorker worker : workers.all()) {
@@ -393,15 +393,15 @@ public final class Engine {
         return all.published();
     }
 
-    /** Where the other hosts are. */
     public AddressBook addresses() {
         return addresses;
     }
 
     /**
-     * Waits for an answer of this engine, while its agents run. Blocks; not for engine threads.
+     * Waits for a future of this engine. Blocks; not for engine threads.
      *
-     * @throws FlotillaException what the answer failed with, or that none came in time or before the thread was interrupted (the flag stays)
+     * @throws FlotillaException the failure of the future, or {@code DeadlineExceeded} after a timeout or an
+     *     interrupt; the interrupt flag stays set
      */
     public <T> T await(CompletableFuture<T> answer, Duration timeout) {
         if (!threads.await(answer, timeout.toMillis())) {
@@ -422,10 +422,11 @@ public final class Engine {
     }
 
     /**
-     * Stops everything in order: leaderships go elsewhere, then {@code lastWork} closes state machines, callers are answered, and the store is closed last.
-     * Blocks, bounded: what hangs is left behind.
+     * Transfers the leaderships, closes the state machines with {@code lastWork}, fails pending calls, and closes the
+     * store. Blocks for a bounded time: a step that hangs is abandoned.
      *
-     * @return false if a thread that uses the store did not end, so that it stays open and the directory must stay locked
+     * @return false if a thread that uses the store did not stop; the store then stays open, and the directory must
+     *     stay locked
      */
     public boolean close(CompletableFuture<?> starts, List<Runnable> lastWork) {
         EngineShutdown shutdown =

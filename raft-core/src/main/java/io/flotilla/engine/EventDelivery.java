@@ -10,42 +10,42 @@ import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
 import java.util.List;
 
-/** Handles what the host's other threads report to a step worker. Owned by that worker. */
+/** Passes the events that other threads post to the parts of a step worker. Owned by that worker. */
 record EventDelivery(WorkerParts parts, PeerEvents peers) {
-    void deliver(WorkerEvent report) {
-        if (report instanceof WorkerEvent.Durable durable) {
+    void deliver(WorkerEvent event) {
+        if (event instanceof WorkerEvent.Durable durable) {
             onDurable(durable.task());
-        } else if (report instanceof WorkerEvent.Applied applied) {
+        } else if (event instanceof WorkerEvent.Applied applied) {
             onApplied(applied.task());
-        } else if (report instanceof WorkerEvent.Captured captured) {
+        } else if (event instanceof WorkerEvent.Captured captured) {
             parts.saves.onCaptured(captured.task());
-        } else if (report instanceof WorkerEvent.Offered offered) {
+        } else if (event instanceof WorkerEvent.Offered offered) {
             parts.snapshotFetcher.begin(offered.replica(), offered.offer(), offered.fromHost());
-        } else if (report instanceof WorkerEvent.ChunkStored stored) {
+        } else if (event instanceof WorkerEvent.ChunkStored stored) {
             parts.snapshotFetcher.onStored(stored.download(), stored.failure());
-        } else if (report instanceof WorkerEvent.Damaged damaged) {
+        } else if (event instanceof WorkerEvent.Damaged damaged) {
             parts.snapshotSender.onDamaged(damaged.replica(), damaged.snapshot());
-        } else if (report instanceof WorkerEvent.Saved saved) {
+        } else if (event instanceof WorkerEvent.Saved saved) {
             parts.saves.onSaved(saved.work(), parts.timers.protocolNowNs());
             parts.lifecycle.finishStops();
-        } else if (report instanceof WorkerEvent.SnapshotThreadFreed) {
+        } else if (event instanceof WorkerEvent.SnapshotThreadFreed) {
             parts.saves.onRoom();
-        } else if (report instanceof WorkerEvent.Range range) {
+        } else if (event instanceof WorkerEvent.Range range) {
             parts.groups.onRange(range);
-        } else if (report instanceof WorkerEvent.SendHostMessage tell) {
+        } else if (event instanceof WorkerEvent.SendHostMessage tell) {
             parts.outbound.send(tell.hostId(), tell.message());
-        } else if (report instanceof WorkerEvent.Answer answer) {
+        } else if (event instanceof WorkerEvent.Response answer) {
             parts.server.deliver(answer);
-        } else if (report instanceof WorkerEvent.OwnCall call) {
+        } else if (event instanceof WorkerEvent.OwnCall call) {
             parts.server.serve(call.request(), call.hostId());
-        } else if (report instanceof WorkerEvent.HostDisabled out) {
+        } else if (event instanceof WorkerEvent.HostDisabled out) {
             disableAll(out.reason());
-        } else if (report instanceof WorkerEvent.Fenced fenced) {
+        } else if (event instanceof WorkerEvent.Fenced fenced) {
             disableAll(fenced.reason());
             parts.records.onFenced(fenced.reason());
             parts.deletion.fail(new FlotillaException.Unavailable(Outcome.UNKNOWN, fenced.reason(), null));
         } else {
-            peers.deliver(report);
+            peers.deliver(event);
         }
     }
 
@@ -67,10 +67,10 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
         parts.writes.finish(task);
     }
 
-    /** Work of a state machine came back, perhaps of a replica that is gone meanwhile. */
+    /** An apply task has finished. Its replica may have been stopped in the meantime. */
     private void onApplied(ApplyTask task) {
         Replica replica = task.replica();
-        boolean synced = task.isSync(); // asked before the replica uses the task again
+        boolean synced = task.isSync(); // read before the replica reuses the task
         String problem = task.syncProblem();
         if (parts.groups.isHere(replica)) {
             parts.groups.guarded(replica, task, Replica::onApplied);
@@ -84,7 +84,6 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
         }
     }
 
-    /** No replica takes part any more, for this reason. */
     void disableAll(String reason) {
         parts.groups.disableAll(reason);
         parts.lifecycle.onFenced(reason);

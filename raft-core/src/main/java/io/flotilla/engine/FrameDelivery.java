@@ -66,7 +66,7 @@ record FrameDelivery(WorkerParts parts) {
             return;
         }
         if (parts.memberChecks.isAuthentic(replica, message, batch)) {
-            if (!parts.groups.hasRoomFor(replica, message) || !parts.hibernation.onMessage(replica, message)) {
+            if (!parts.groups.hasMemoryFor(replica, message) || !parts.hibernation.onMessage(replica, message)) {
                 return;
             }
             parts.groups.receive(replica, message);

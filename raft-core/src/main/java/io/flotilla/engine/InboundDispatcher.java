@@ -45,7 +45,7 @@ final class InboundDispatcher implements TransportListener {
         this.processIncarnation = processIncarnation;
     }
 
-    /** Frames dropped because the inbox was full or the sender is not pinned yet. */
+    /** Frames dropped because the inbox was full, or the sender's store incarnation is not persisted yet. */
     long framesDropped() {
         return framesDropped.get();
     }
@@ -73,7 +73,7 @@ final class InboundDispatcher implements TransportListener {
                         | (engine.joins() ? Handshake.JOINS : 0),
                 hostId,
                 engine.addresses().own(),
-                engine.rollbackDetector().now(),
+                engine.rollbackDetector().position(),
                 engine.rollbackDetector().seen(hostId)));
     }
 
@@ -113,7 +113,7 @@ final class InboundDispatcher implements TransportListener {
         engine.refusedHosts().onAccepted(hostId, remote.storeIncarnation());
         records.onHandshake(remote);
         if (expectedHostId == null) {
-            workers.postToAll(new WorkerEvent.AnswersLost(hostId));
+            workers.postToAll(new WorkerEvent.ResponsesLost(hostId));
         }
         return hostId.intern(); // compared for every message with the names of members, which are interned too
     }
@@ -180,7 +180,7 @@ final class InboundDispatcher implements TransportListener {
 
     private void onMessages(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
         if (!engine.incarnations().isPinned(from) || !engine.rollbackDetector().isTrusted(from)) {
-            framesDropped.incrementAndGet(); // its promises may not be counted before it is durable whose they are
+            framesDropped.incrementAndGet(); // votes and acknowledgements count only once the sender's store is recorded
             return;
         }
         @Nullable InboundBatch[] batches = new InboundBatch[workers.count()];
@@ -246,11 +246,11 @@ final class InboundDispatcher implements TransportListener {
         } else if (message instanceof HostMessage.StoreAt at) {
             engine.rollbackDetector().onStoreAt(from, at.point());
         } else if (message instanceof HostMessage.BootstrapConflict other) {
-            workers.of(other.groupId()).post(new WorkerEvent.Other(other, from));
+            workers.of(other.groupId()).post(new WorkerEvent.ConflictReported(other, from));
         } else if (message instanceof HostMessage.RemovalQuery orphan) {
-            workers.of(orphan.groupId()).post(new WorkerEvent.Orphaned(orphan, from));
+            workers.of(orphan.groupId()).post(new WorkerEvent.RemovalQueried(orphan, from));
         } else if (message instanceof HostMessage.LeaderLookup wanted) {
-            workers.of(wanted.groupId()).post(new WorkerEvent.Wanted(wanted.groupId(), from));
+            workers.of(wanted.groupId()).post(new WorkerEvent.LeaderRequested(wanted.groupId(), from));
         } else if (message instanceof HostMessage.Destroyed destroyed) {
             workers.of(destroyed.groupId()).post(new WorkerEvent.Destroyed(destroyed));
         } else if (message instanceof HostMessage.Draining state) {
@@ -272,7 +272,7 @@ final class InboundDispatcher implements TransportListener {
         } else if (message instanceof HostMessage.InitialMemberAnswer answer) {
             workers.of(answer.groupId()).post(new WorkerEvent.MemberAnswered(answer, from));
         } else if (message instanceof HostMessage.LeaderLookupResponse at) {
-            workers.of(at.groupId()).post(new WorkerEvent.Located(at, from));
+            workers.of(at.groupId()).post(new WorkerEvent.LeaderReported(at, from));
         }
     }
 

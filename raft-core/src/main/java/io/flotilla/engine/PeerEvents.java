@@ -19,21 +19,21 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
             onDestroyed(destroyed.group());
         } else if (event instanceof WorkerEvent.Unreachable lost) {
             onUnreachable(lost.hostId());
-        } else if (event instanceof WorkerEvent.AnswersLost lost) {
+        } else if (event instanceof WorkerEvent.ResponsesLost lost) {
             parts.router.onResponsesLost(lost.hostId());
         } else if (event instanceof WorkerEvent.Connected connected) {
             onConnected(connected.hostId());
-        } else if (event instanceof WorkerEvent.Other other) {
-            parts.conflicts.onOther(other.group(), other.fromHost());
-        } else if (event instanceof WorkerEvent.Orphaned orphaned) {
-            parts.deletion.answerIfDestroyed(orphaned.orphan().groupId(), orphaned.fromHost());
-            parts.removalProbe.onOrphan(orphaned.orphan(), orphaned.fromHost());
-        } else if (event instanceof WorkerEvent.Wanted wanted) {
+        } else if (event instanceof WorkerEvent.ConflictReported other) {
+            parts.conflicts.onConflict(other.group(), other.fromHost());
+        } else if (event instanceof WorkerEvent.RemovalQueried orphaned) {
+            parts.deletion.answerIfDestroyed(orphaned.query().groupId(), orphaned.fromHost());
+            parts.removalProbe.onQuery(orphaned.query(), orphaned.fromHost());
+        } else if (event instanceof WorkerEvent.LeaderRequested wanted) {
             parts.deletion.answerIfDestroyed(wanted.groupId(), wanted.fromHost());
             parts.server.serveLookup(wanted.groupId(), wanted.fromHost());
             wakeIfQueued(wanted.groupId());
-        } else if (event instanceof WorkerEvent.Located located) {
-            parts.router.onLookupResponse(located.at(), located.fromHost());
+        } else if (event instanceof WorkerEvent.LeaderReported located) {
+            parts.router.onLookupResponse(located.response(), located.fromHost());
         } else if (event instanceof WorkerEvent.MemberQueried queried) {
             if (!parts.deletion.answerIfDestroyed(queried.query().groupId(), queried.fromHost())) {
                 parts.memberChecks.onQuery(queried.query(), queried.fromHost());

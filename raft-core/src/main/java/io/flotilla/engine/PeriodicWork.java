@@ -6,7 +6,7 @@ import io.flotilla.replica.Replica;
 
 /** The work that {@link Timers} starts on a step worker. Owned by that worker. */
 record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks {
-    /** When the worker must run again by itself. */
+    /** When the worker must run again if no input arrives. */
     long nextDeadlineNs() {
         boolean callersWait = !parts.router.isEmpty()
                 || parts.snapshotSender.anyWaiting()

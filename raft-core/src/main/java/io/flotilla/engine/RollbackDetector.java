@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 final class RollbackDetector implements LogWriter.Companion {
     private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
     private static final long PERIOD_NS = 1_000_000_000L;
-    /** Key of the record of who has seen this store where it never was. */
+    /** The key of the record that names the peer that proved a rollback. */
     private static final String ROLLBACK_KEY = "went-back";
 
     private final StepWorkers workers;
@@ -65,14 +65,14 @@ final class RollbackDetector implements LogWriter.Companion {
     /** A peer that knew this host with another store; null if none has connected. Guarded by this. */
     private @Nullable SeenRecord formerStore;
 
-    /** Owned by the log writer, as what follows. */
+    /** This field and the following ones are owned by the log writer. */
     private long commits;
 
     private long notedNs;
-    /** On its way to the record; null for none. */
+    /** The position that is being written; null if none is. */
     private @Nullable StorePoint writing;
 
-    /** @param openingId of the opening of the store that begins now */
+    /** @param openingId a random id for this opening of the store */
     RollbackDetector(
             StepWorkers workers,
             PeerIncarnations incarnations,
@@ -98,7 +98,10 @@ final class RollbackDetector implements LogWriter.Companion {
         }
     }
 
-    /** Puts the opening on record, before anybody hears of it. Blocks for a commit; on a full disk the host takes part once there is space. */
+    /**
+     * Persists this opening before any peer learns of it. Blocks for a commit. On a full disk, the host becomes active
+     * once there is space.
+     */
     void begin(LogDb store) throws LogDbException {
         String before = rollbackReason;
         if (before != null) {
@@ -110,12 +113,12 @@ final class RollbackDetector implements LogWriter.Companion {
             store.save(history.firstCommit());
             history.onRecorded(beginning);
         } catch (StoreFullException e) {
-            LOG.error("{}: {}", noSpace(), e.getMessage());
+            LOG.error("{}: {}", diskFullMessage(), e.getMessage());
             workers.saveRecord(StoreHistory.record(beginning), () -> history.onRecorded(beginning));
         }
     }
 
-    /** Why this host takes no part: its store went back in time; null if nobody has noticed that. */
+    /** Why this host is disabled after a rollback; null if none was detected. */
     @Nullable
     String rollbackReason() {
         return rollbackReason;
@@ -132,17 +135,17 @@ final class RollbackDetector implements LogWriter.Companion {
                 .anyMatch(hosts -> incarnations.missing(hosts).isEmpty());
     }
 
-    /** Where this host's store is, on record. */
-    StorePoint now() {
+    /** The persisted position of this host's store. */
+    StorePoint position() {
         return history.now();
     }
 
-    /** Where the store of another host was seen last. */
+    /** The last position seen of a peer's store. */
     StorePoint seen(String otherHostId) {
         return seen.seen(otherHostId);
     }
 
-    /** True if promises of that host may be counted, as far as its store goes. */
+    /** Whether the peer's votes and acknowledgements may count, because the opening of its store is recorded here. */
     boolean isTrusted(String otherHostId) {
         return seen.isTrusted(otherHostId);
     }
@@ -150,9 +153,10 @@ final class RollbackDetector implements LogWriter.Companion {
     // ---- handshakes -------------------------------------------------------------------------------------------------
 
     /**
-     * Holds what either side has seen against what the other says. A host that calls is answered even if its store went back: so it hears of it. What it says does not count.
+     * Checks each side's store position against what the other has seen. A peer that connects after a rollback still
+     * gets a handshake, so that it detects the rollback itself; its messages are not trusted.
      *
-     * @param wasCalled the other host is the one that was called
+     * @param wasCalled whether this host opened the connection
      */
     void validateHandshake(Handshake remote, boolean wasCalled) throws HandshakeRefusedException {
         if (rollbackReason == null && !history.contains(remote.seen())) {
@@ -167,30 +171,33 @@ final class RollbackDetector implements LogWriter.Companion {
             throw new HandshakeRefusedException(Reason.STORE_INCARNATION, why);
         }
         if (!history.now().isKnown()) {
-            throw new HandshakeRefusedException(Reason.LIMITS, noSpace());
+            throw new HandshakeRefusedException(Reason.LIMITS, diskFullMessage());
         }
         StorePoint before = seen.seen(remote.hostId());
         if (wasCalled && remote.store().isKnown() && !remote.store().canFollow(before)) {
-            throw new HandshakeRefusedException(Reason.STORE_INCARNATION, words(remote.hostId(), hostId, before));
+            throw new HandshakeRefusedException(Reason.STORE_INCARNATION, rollbackMessage(remote.hostId(), hostId, before));
         }
         if (seen.onHandshake(remote.hostId(), remote.store())) {
-            note(remote.hostId(), remote.store());
+            recordPosition(remote.hostId(), remote.store());
         }
     }
 
-    /** A host that was let in, and let this one in, says where its store is. */
+    /** A connected peer reports its store position. */
     void onStoreAt(String otherHostId, StorePoint point) {
         if (seen.onPositionReport(otherHostId, point)) {
-            note(otherHostId, point);
+            recordPosition(otherHostId, point);
         }
     }
 
-    /** There is a connection to that host: it is told where this store is. */
+    /** Sends this host's store position over a new connection. */
     void onConnected(String otherHostId) {
         workers.get(0).post(new WorkerEvent.SendHostMessage(otherHostId, new HostMessage.StoreAt(history.now())));
     }
 
-    /** Tells all hosts where this store is, about once a second: until one has heard it, it counts nothing from here. */
+    /**
+     * Sends this host's store position to all peers, about once a second. A peer drops this host's messages until it
+     * has it.
+     */
     void sendStorePosition(Outbound outbound) {
         HostMessage.StoreAt now = new HostMessage.StoreAt(history.now());
         new TreeMap<>(transport.connections()).forEach((other, connection) -> {
@@ -200,7 +207,7 @@ final class RollbackDetector implements LogWriter.Companion {
         });
     }
 
-    private void note(String otherHostId, StorePoint point) {
+    private void recordPosition(String otherHostId, StorePoint point) {
         workers.saveRecord(SeenStores.record(otherHostId, point), () -> seen.onRecorded(otherHostId, point));
     }
 
@@ -242,7 +249,7 @@ final class RollbackDetector implements LogWriter.Companion {
 
     private String ownFailure(String peer, StorePoint point) {
         if (point.store() == history.beginning().store()) {
-            return words(hostId, peer, point);
+            return rollbackMessage(hostId, peer, point);
         }
         splitBrain = true;
         return "the data directory of host " + hostId
@@ -257,7 +264,7 @@ final class RollbackDetector implements LogWriter.Companion {
         workers.postToAll(new WorkerEvent.HostDisabled(why));
     }
 
-    private static String words(String host, String witness, StorePoint point) {
+    private static String rollbackMessage(String host, String witness, StorePoint point) {
         return "the data directory of host " + host + " was rolled back, or a copy of it runs elsewhere: host "
                 + witness
                 + " has seen its store opened " + point.opening() + " times (id " + Long.toHexString(point.openingId())
@@ -266,12 +273,12 @@ final class RollbackDetector implements LogWriter.Companion {
                 + " all replicas on this host are disabled. Rejoin with an empty data directory";
     }
 
-    private String noSpace() {
+    private String diskFullMessage() {
         return "the disk of host " + hostId
                 + " is full, so the host cannot record its start; it becomes active once there is free " + "space";
     }
 
-    // ---- along with other commits, by the log writer ----------------------------------------------------------------
+    // ---- called by the log writer, with other commits ---------------------------------------------------------------
 
     @Override
     public void addTo(WriteBatch batch, long nowNs) {

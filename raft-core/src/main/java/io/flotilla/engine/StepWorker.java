@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * depend on the write. They are sent with that iteration's frames.
  *
  * <p>Events are handled first and timers last, so after a pause, queued heartbeats are processed before any timeout
- * fires. The worker never blocks. Inputs queue in the {@link Inbox}. {@link Replica#process} carries out a group's work
+ * fires. The worker never blocks. Inputs queue in the {@link Inbox}, and requests pass through the {@link io.flotilla.engine.routing.RequestRouter}. {@link Replica#process} carries out a group's work
  * through {@link WorkerServices}, {@code io.flotilla.raft.RaftNode} implements the protocol, and {@link Lifecycle}
  * starts and stops replicas.
  */
@@ -66,24 +66,25 @@ public final class StepWorker implements EngineAgent {
         this.periodic = new PeriodicWork(parts, peerEvents);
     }
 
-    // ---- any thread hands over --------------------------------------------------------------------------------------
+    // ---- called by any thread - --------------------------------------------------------------------------------------
 
-    /** Hands over a request, which is answered in any case; false, and it is not, if the inbox is full. Any thread. */
+    /** Queues a request, which then always completes. Returns false, and queues nothing, if the inbox is full. */
     public boolean offer(Request request) {
         return inbox.offer(request);
     }
 
-    /** Hands over an order of the host. Any thread. */
     public void submit(Control control) {
         inbox.submit(control);
     }
 
-    /** Hands over a report. Any thread; never dropped. */
-    void post(WorkerEvent report) {
-        inbox.post(report);
+    void post(WorkerEvent event) {
+        inbox.post(event);
     }
 
-    /** Hands over what a frame brought; false if it is dropped because too many wait. {@link #wake} follows. */
+    /**
+     * Queues the contents of a frame; false if they are dropped because the queue is full. Call {@link #wake}
+     * afterwards.
+     */
     boolean offer(InboundBatch batch) {
         return inbox.offer(batch);
     }
@@ -92,7 +93,7 @@ public final class StepWorker implements EngineAgent {
         inbox.wake();
     }
 
-    /** Wakes the worker by {@code running}; before that, what is handed over waits for its first turn. */
+    /** Sets the handle that wakes the worker. Until then, inputs only queue. */
     void runBy(AgentHandle running) {
         inbox.runBy(running);
     }
@@ -101,12 +102,11 @@ public final class StepWorker implements EngineAgent {
         return periodic;
     }
 
-    /** What the worker has done. Any thread. */
     Counters counters() {
         return parts.counters;
     }
 
-    // ---- the turn ---------------------------------------------------------------------------------------------------
+    // ---- the iteration----------------------------------------------------------------------------------------------
 
     @Override
     public int doWork() {
@@ -136,8 +136,8 @@ public final class StepWorker implements EngineAgent {
 
     private int drainEvents(int limit) {
         int count = 0;
-        for (WorkerEvent report = inbox.takeEvent(); report != null; report = inbox.takeEvent()) {
-            events.deliver(report);
+        for (WorkerEvent event = inbox.takeEvent(); event != null; event = inbox.takeEvent()) {
+            events.deliver(event);
             groups.processIfMany();
             if (++count == limit) {
                 break;
@@ -146,14 +146,14 @@ public final class StepWorker implements EngineAgent {
         return count;
     }
 
-    /** @param reportsDrained whether no pulse can be waiting among the reports */
-    private int drainNetwork(boolean reportsDrained) {
+    /** @param eventsDrained whether the event queue was emptied, so that no pulse waits there */
+    private int drainNetwork(boolean eventsDrained) {
         int count = 0;
         int messages = 0;
         while (count < FRAMES_PER_ITERATION && messages < MESSAGES_PER_ITERATION) {
             InboundBatch batch = inbox.takeFrame();
             if (batch == null) {
-                if (reportsDrained) {
+                if (eventsDrained) {
                     timers.onDrained();
                 }
                 break;
@@ -167,8 +167,8 @@ public final class StepWorker implements EngineAgent {
 
     private int drainControls(int limit) {
         int count = 0;
-        for (Control order = inbox.takeControl(); order != null; order = inbox.takeControl()) {
-            onControl(order);
+        for (Control control = inbox.takeControl(); control != null; control = inbox.takeControl()) {
+            onControl(control);
             if (++count == limit) {
                 break;
             }
@@ -199,7 +199,7 @@ public final class StepWorker implements EngineAgent {
         if (!parts.outbound.dropped().isEmpty() || !parts.outbound.unsent().isEmpty()) {
             parts.outbound.dropped().forEach(groups.leaders()::onUnreachable);
             parts.router.onUnsent(parts.outbound.unsent());
-            parts.outbound.forgetDropped();
+            parts.outbound.clearDropped();
         }
         if (parts.writes.submit(parts.context.logWriter(), inbox, timers.protocolNowNs())) {
             parts.counters.onWriteBatch();
@@ -220,33 +220,33 @@ public final class StepWorker implements EngineAgent {
 
     // ---- inputs -----------------------------------------------------------------------------------------------------
 
-    private void onControl(Control order) {
-        if (order instanceof Control.Start start) {
+    private void onControl(Control control) {
+        if (control instanceof Control.Start start) {
             parts.lifecycle.start(start);
-        } else if (order instanceof Control.Stop stop) {
+        } else if (control instanceof Control.Stop stop) {
             parts.lifecycle.stop(stop);
-        } else if (order instanceof Control.Expect expect) {
+        } else if (control instanceof Control.Expect expect) {
             parts.lifecycle.expect(expect.groupId());
-        } else if (order instanceof Control.NotRecovered failed) {
+        } else if (control instanceof Control.NotRecovered failed) {
             parts.lifecycle.installs().onNotRecovered(failed, timers.nowNs());
-        } else if (order instanceof Control.Released released) {
+        } else if (control instanceof Control.Released released) {
             parts.lifecycle.installs().onReleased(released.handle());
-        } else if (order instanceof Control.Save save) {
+        } else if (control instanceof Control.Save save) {
             parts.records.save(save);
-        } else if (order instanceof Control.Drain drain) {
+        } else if (control instanceof Control.Drain drain) {
             parts.drainer.begin(drain);
-        } else if (order instanceof Control.Undrain) {
+        } else if (control instanceof Control.Undrain) {
             parts.drainer.cancel();
-        } else if (order instanceof Control.Declined declined) {
+        } else if (control instanceof Control.Declined declined) {
             parts.lifecycle.onDeclined(declined.groupId());
-        } else if (order instanceof Control.Delete delete) {
+        } else if (control instanceof Control.Delete delete) {
             parts.deletion.delete(delete);
         }
     }
 
-    // ---- the end ----------------------------------------------------------------------------------------------------
+    // ---- shutdown---------------------------------------------------------------------------------------------------
 
-    /** The worker died: nothing of it may look alive, and every caller is told. */
+    /** The worker has crashed: disables its replicas and fails all pending requests. */
     void die(String reason, FlotillaException cause) {
         try {
             events.disableAll(reason);
@@ -256,7 +256,7 @@ public final class StepWorker implements EngineAgent {
         }
     }
 
-    /** The host closes and the worker's thread has ended: what came back last is taken, whoever still waits is told. */
+    /** Handles the last events and fails all pending requests. Call after the worker's thread has stopped. */
     void close(FlotillaException cause) {
         try {
             drainEvents(Integer.MAX_VALUE);
@@ -265,7 +265,7 @@ public final class StepWorker implements EngineAgent {
         }
     }
 
-    /** Returns a future that follows {@code done}, which this worker will complete, where user code runs. */
+    /** Returns a future that follows {@code done} on a thread for user code. This worker must complete {@code done}. */
     <T extends @Nullable Object> CompletableFuture<T> forCaller(CompletableFuture<T> done) {
         return parts.userCode.relay(done);
     }

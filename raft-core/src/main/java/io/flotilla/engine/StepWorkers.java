@@ -41,7 +41,7 @@ public final class StepWorkers {
         return get(numberOf(groupId));
     }
 
-    /** Starts to drain. Completes where user code runs, with the groups that are still led here. */
+    /** Starts to drain. Completes on a thread for user code, with the groups that are still led here. */
     public CompletableFuture<List<Long>> drain(long timeoutNs) {
         return drain(timeoutNs, true);
     }
@@ -83,7 +83,6 @@ public final class StepWorkers {
         return workers.size();
     }
 
-    /** The step worker with that number. */
     public StepWorker get(int number) {
         return workers.get(number);
     }
@@ -93,13 +92,13 @@ public final class StepWorkers {
         return workers.size() == 1 ? 0 : Math.floorMod((groupId * 0x9E3779B97F4A7C15L) >>> 32, workers.size());
     }
 
-    void postToAll(WorkerEvent report) {
+    void postToAll(WorkerEvent event) {
         for (StepWorker worker : workers) {
-            worker.post(report);
+            worker.post(event);
         }
     }
 
-    /** Writes a record of a group, in order with the group's other writes. Completes where user code runs. */
+    /** Writes a record of a group, in order with the group's other writes. Completes on a thread for user code. */
     public CompletableFuture<@Nullable Void> saveRecord(long groupId, WriteBatch.RecordWrite write) {
         StepWorker owner = of(groupId);
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();

@@ -65,8 +65,8 @@ final class WorkerServices implements ReplicaServices {
     private final SnapshotSender uploads;
     private final boolean applyWithStep;
 
-    /** What was logged last with its stack trace: a disk that dies costs many replicas, for one reason. */
-    private String traced = "";
+    /** The last failure that was logged with its stack trace. A disk failure gives many replicas the same one. */
+    private String lastTracedFailure = "";
 
     WorkerServices(
             Inbox inbox,
@@ -187,15 +187,15 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public void settle(Runnable completing) {
+    public void runCallback(Runnable completing) {
         userCode.run(completing);
     }
 
     @Override
     public void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause) {
         String thrown = String.valueOf(cause);
-        LOG.error("{} is disabled: {}", key, reason, thrown.equals(traced) ? null : cause);
-        traced = thrown;
+        LOG.error("{} is disabled: {}", key, reason, thrown.equals(lastTracedFailure) ? null : cause);
+        lastTracedFailure = thrown;
         byte[] record = RecordCodec.encode(new StoredRecord.QuarantineRecord(key.groupId(), key.replicaId(), reason));
         writes.add(new WriteBatch.RecordWrite(RecordKeys.quarantineKey(key.groupId()), record));
     }
@@ -211,7 +211,7 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public boolean appliesHere() {
+    public boolean appliesOnStepWorker() {
         return applyWithStep;
     }
 

@@ -98,7 +98,7 @@ public final class HostStatus {
         });
         lines.addAll(placementProblems.get());
         lines.addAll(engine.refusedHosts().messages());
-        lines.addAll(engine.stuck());
+        lines.addAll(engine.describeStuckCalls());
         new TreeMap<>(transport.connections()).forEach((host, connection) -> {
             if (!connection.connected()) {
                 lines.add("host " + host + " is not connected: " + connection.lastProblem());

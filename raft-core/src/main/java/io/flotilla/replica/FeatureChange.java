@@ -27,7 +27,7 @@ final class FeatureChange {
         if (!destroy
                 && leaseMs == current.leaseMs()
                 && (current.supports(feature) || feature == GroupFeatures.LEASES)) {
-            services.settle(() -> request.answer(null));
+            services.runCallback(() -> request.answer(null));
             return true;
         }
         if (raft.role() != RoleKind.LEADER) {

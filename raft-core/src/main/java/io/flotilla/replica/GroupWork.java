@@ -13,7 +13,7 @@ public interface GroupWork extends Runnable {
     }
 
     /** Another thread has taken the place of the one that runs it. */
-    default void leaveThread() {}
+    default void releaseThread() {}
 
     /** It will not run, or is not waited for any longer: its callers are told. May be called while another thread is in {@link #run}. */
     void abandon(FlotillaException cause);

@@ -226,7 +226,7 @@ final class PendingChange {
     }
 
     private boolean answer(Membership result) {
-        services.settle(() -> request.answer(result));
+        services.runCallback(() -> request.answer(result));
         return true;
     }
 

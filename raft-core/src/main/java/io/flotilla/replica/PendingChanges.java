@@ -85,7 +85,7 @@ final class PendingChanges {
             } else if (current && call.request instanceof MembershipRequest read) {
                 MembershipEntry committed = replica.raft().committedMembership();
                 all.remove();
-                services.settle(() -> read.answer(committed));
+                services.runCallback(() -> read.answer(committed));
             } else if (current && call.request instanceof Proposal) {
                 all.remove();
                 services.fail(call.request, sessionRefusal());

@@ -9,20 +9,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proposals of one replica: those that wait to be appended, and those that were appended by this leader and wait to be applied, in log order.
+ * The proposals of one replica that wait to be appended, and those that this leader has appended and not yet applied.
  * Owned by the step worker.
  */
 final class PendingProposals {
-    /** What waits needs so many times what a proposal takes: for its place in the log, for itself, and for the way of its answer to another host. */
+    /**
+     * A waiting proposal needs this multiple of the commit latency: for earlier blocks, for itself, and for its
+     * response.
+     */
     private static final int SHEDDING_LATENCY_FACTOR = 3;
 
-    /** Waiting for a block; in order of arrival. */
+    /** Not appended yet, in order of arrival. */
     private final ArrayDeque<Proposal> waiting = new ArrayDeque<>(2);
-    /** Appended in the present term of leadership, by rising index. */
+    /** Appended in the current term, in log order. */
     private final ArrayDeque<ProposalBatch> appended = new ArrayDeque<>(2);
-    /** How long the batch that was applied last had taken since it was appended. */
-    private long lastTookNs;
-    /** What is appended now is not done before then, as of the last look at deadlines. */
+    /** The time from append to apply of the last batch. */
+    private long lastLatencyNs;
+    /** When a proposal that is appended now is expected to finish, as of the last deadline check. */
     private long doneAtNs;
 
     ArrayDeque<Proposal> waiting() {
@@ -57,7 +60,10 @@ final class PendingProposals {
         return oldest == null ? 0 : protocolNowNs - oldest.appendedNs();
     }
 
-    /** True if a proposal waits that can be done in time. With nothing under way nobody knows how long that takes. */
+    /**
+     * Whether the next proposal can finish before its deadline. With nothing in flight there is no estimate, so it is
+     * tried.
+     */
     boolean isWorthAppending() {
         Proposal first = waiting.peekFirst();
         return first != null && (appended.isEmpty() || first.deadlineNs() - doneAtNs > 0);
@@ -67,13 +73,15 @@ final class PendingProposals {
         appended.addLast(batch);
     }
 
-    /** A batch was applied. @return the bytes that it held */
+    /** Records the latency of an applied batch, and returns the bytes that it held. */
     long onApplied(ProposalBatch batch, long nowNs) {
-        lastTookNs = nowNs - batch.appendedNs();
+        lastLatencyNs = nowNs - batch.appendedNs();
         return batch.payloadBytes();
     }
 
-    /** Takes the batches that have entries in {@code [low, high)}; one that goes on beyond is also kept. */
+    /**
+     * Takes the batches that have entries in {@code [low, high)}. One that continues beyond {@code high} also stays.
+     */
     void take(long low, long high, List<ProposalBatch> into) {
         ProposalBatch batch = appended.peekFirst();
         while (batch != null && batch.firstIndex() < high) {
@@ -88,7 +96,7 @@ final class PendingProposals {
         }
     }
 
-    /** Takes everything appended: leadership was lost, or the replica stops. */
+    /** Removes all appended batches, after a loss of leadership or a stop. */
     List<ProposalBatch> takeAppended() {
         List<ProposalBatch> all = new ArrayList<>(appended);
         appended.clear();
@@ -102,7 +110,7 @@ final class PendingProposals {
         return last != null && raft.termAt(last.lastIndex()) != last.term() ? appended.removeLast() : null;
     }
 
-    /** Takes everything that waits. */
+    /** Removes all proposals that are not appended. */
     List<Proposal> takeWaiting() {
         List<Proposal> all = new ArrayList<>(waiting);
         waiting.clear();
@@ -110,8 +118,9 @@ final class PendingProposals {
     }
 
     /**
-     * Collects proposals whose deadline has passed; those that wait are removed, appended ones stay in their slots. Of those that wait also the hopeless ones: under overload
-     * whoever has waited longest has hardly any time left, and to append that is to do nothing but work for callers who have gone, and ask again.
+     * Collects the proposals whose deadline has passed. Appended ones stay in their batches. Waiting ones are removed,
+     * and so are those that would miss their deadline: under overload, a leader would otherwise append only proposals
+     * that time out.
      */
     void expire(long nowNs, long protocolNowNs, List<Proposal> neverAppended, List<Proposal> appendedLate) {
         long expectedNs = expectedNs(protocolNowNs);
@@ -131,8 +140,11 @@ final class PendingProposals {
         }
     }
 
-    /** How long a proposal takes at present: as long as the last one, unless that was a stall that is over, and what is under way now is younger. */
+    /**
+     * The expected commit latency: that of the last batch, but at most the age of the oldest one in flight, so that a
+     * past stall does not count.
+     */
     private long expectedNs(long protocolNowNs) {
-        return Math.min(lastTookNs, oldestAgeNs(protocolNowNs));
+        return Math.min(lastLatencyNs, oldestAgeNs(protocolNowNs));
     }
 }

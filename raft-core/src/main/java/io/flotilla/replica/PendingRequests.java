@@ -21,17 +21,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What callers of one replica wait for, from its arrival to its answer: proposals, reads, that the replica is ready, a transfer of leadership. Each is
- * answered once, at its deadline at the latest. Owned by the step worker.
+ * The proposals, reads, readiness checks and leadership transfer that wait at one replica. Each completes once, at its
+ * deadline at the latest. Owned by the step worker.
  */
 final class PendingRequests {
-    /** A follower's question to the leader is asked again after this long without an answer. */
+    /** A follower repeats its ReadIndex request after this long without a response. */
     private static final long READ_RETRY_NS = 300_000_000L;
 
     /** The interval of the checks for requests that need more than their deadline watched. */
     static final long POLL_NS = 20_000_000L;
 
-    /** Reads that may wait for their index or their turn. */
+    /** The most reads that may wait at one replica. */
     private static final int MAX_WAITING_READS = 65_536;
 
     private static final int MAX_AWAITING_READY = 1024;
@@ -50,7 +50,7 @@ final class PendingRequests {
     private boolean mayHaveSessionEntries;
     /** Lookups that run, or wait for a thread. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
-    /** Lookups go where updates go, since they must not run beside them. */
+    /** Whether lookups run in the apply task, because they must not overlap with updates. */
     private final boolean serialLookups;
 
     private final List<ReadyRequest> awaitingReady = new ArrayList<>(1);
@@ -72,7 +72,7 @@ final class PendingRequests {
         this.proposals = new PendingProposals();
         this.reads = new PendingReads(firstReadId);
         this.changes = new PendingChanges(replica, reads, services);
-        this.serialLookups = handle.machine().kind() == StateMachineKind.IN_MEMORY && !services.appliesHere();
+        this.serialLookups = handle.machine().kind() == StateMachineKind.IN_MEMORY && !services.appliesOnStepWorker();
     }
 
     boolean isEmpty() {
@@ -121,7 +121,7 @@ final class PendingRequests {
                 && changes.isEmpty();
     }
 
-    /** Reads that count against what may wait here: for their turn, their index, or its application. */
+    /** The reads that count against {@link #MAX_WAITING_READS}. */
     int waitingReads() {
         return reads.count() + indexedReads.count();
     }
@@ -183,7 +183,7 @@ final class PendingRequests {
 
     private void transfer(TransferRequest request, long nowNs) {
         if (request.target() == key.replicaId()) {
-            services.settle(() -> request.answer(null));
+            services.runCallback(() -> request.answer(null));
         } else if (!raft.membership().voters().containsKey(request.target())) {
             services.fail(
                     request,
@@ -211,9 +211,9 @@ final class PendingRequests {
         changes.add(request);
     }
 
-    // ---- the turn ---------------------------------------------------------------------------------------------------
+    // ---- processing-------------------------------------------------------------------------------------------------
 
-    /** Gives the protocol what has arrived: reads under one name, proposals in blocks; false if there was nothing. */
+    /** Submits the queued reads under one read id, and the proposals in blocks. Returns false if there were none. */
     boolean submit(long nowNs) {
         boolean any = reads.hasFresh() || !proposals.waiting().isEmpty();
         if (reads.hasFresh()) {
@@ -221,7 +221,7 @@ final class PendingRequests {
             raft.step(new LocalInput.Read(reads.issue(nowNs), callers), nowNs);
         }
         if (!proposals.waiting().isEmpty()) {
-            placeProposals(nowNs);
+            appendOrForwardProposals(nowNs);
         }
         if (indexedReads.count() > 0) {
             serveReads();
@@ -234,7 +234,7 @@ final class PendingRequests {
         return any;
     }
 
-    private void placeProposals(long nowNs) {
+    private void appendOrForwardProposals(long nowNs) {
         if (raft.role() == RoleKind.LEADER) {
             if (mayHaveSessionEntries && !hasSessions()) {
                 mayHaveSessionEntries = false;
@@ -257,7 +257,7 @@ final class PendingRequests {
         withheld.forEach(changes::add);
     }
 
-    /** The protocol has answered reads, or a transfer. */
+    /** Handles the overwritten entries, read indexes and transfer result of an update. */
     void onUpdate(Update update) {
         if (update.leadershipChanged || (update.write != null && raft.role() != RoleKind.LEADER)) {
             for (ProposalBatch lost = proposals.takeOverwritten(raft);
@@ -317,7 +317,7 @@ final class PendingRequests {
             return;
         }
         if (ended.success()) {
-            services.settle(() -> request.answer(null));
+            services.runCallback(() -> request.answer(null));
         } else {
             services.fail(
                     request,
@@ -327,10 +327,10 @@ final class PendingRequests {
         }
     }
 
-    /** Apply work came back, and its proposals with it; if it failed, those who wait for it are told. */
+    /** Releases the memory of the applied proposals. If the task failed, fails its requests. */
     void onApplied(ApplyTask task, long nowNs) {
         for (int i = 0; i < task.batches.size(); i++) {
-            if (task.batches.get(i).lastIndex() < task.high) { // one that goes on beyond is given back with its end
+            if (task.batches.get(i).lastIndex() < task.high) { // a batch that spans two tasks is released with the second
                 handle.release(proposals.onApplied(task.batches.get(i), nowNs));
             }
         }
@@ -346,7 +346,7 @@ final class PendingRequests {
     /** The replica can serve. */
     void onReady() {
         if (!awaitingReady.isEmpty()) {
-            awaitingReady.forEach(request -> services.settle(() -> request.answer(null)));
+            awaitingReady.forEach(request -> services.runCallback(() -> request.answer(null)));
             awaitingReady.clear();
         }
     }
@@ -362,25 +362,25 @@ final class PendingRequests {
 
     // ---- failure ----------------------------------------------------------------------------------------------------
 
-    /** Looks at deadlines of callers, which are on real time, and repeats lost questions, which are on {@code protocolNowNs}. */
+    /** Fails the requests whose deadline has passed at {@code nowNs}, and repeats lost ReadIndex requests. */
     void checkDeadlines(long nowNs, long protocolNowNs) {
         List<Proposal> waiting = new ArrayList<>(0);
         List<Proposal> appended = new ArrayList<>(0);
         proposals.expire(nowNs, protocolNowNs, waiting, appended);
         for (Proposal proposal : waiting) {
-            services.fail(proposal, late(Outcome.NOT_APPLIED));
+            services.fail(proposal, timeoutError(Outcome.NOT_APPLIED));
         }
         List<ReadRequest> lateReads = new ArrayList<>(0);
         feed.collectLate(nowNs, appended, lateReads);
         for (Proposal proposal : appended) {
-            services.fail(proposal, late(Outcome.UNKNOWN));
+            services.fail(proposal, timeoutError(Outcome.UNKNOWN));
         }
         lookups.removeIf(LookupTask::isDone);
         lookups.forEach(lookup -> lookup.collectLate(nowNs, lateReads));
         reads.expire(nowNs, lateReads);
         indexedReads.expire(nowNs, lateReads);
         if (!lateReads.isEmpty()) {
-            failReads(lateReads, late(Outcome.NOT_APPLIED));
+            failReads(lateReads, timeoutError(Outcome.NOT_APPLIED));
         }
         changes.checkDeadlines(nowNs);
         long again = reads.retry(protocolNowNs - READ_RETRY_NS, protocolNowNs);
@@ -400,7 +400,7 @@ final class PendingRequests {
         TransferRequest asked = transfer;
         if (asked != null && asked.deadlineNs() - nowNs <= 0) {
             transfer = null;
-            services.fail(asked, late(Outcome.UNKNOWN));
+            services.fail(asked, timeoutError(Outcome.UNKNOWN));
         }
     }
 
@@ -419,7 +419,7 @@ final class PendingRequests {
                 Outcome.UNKNOWN, key + " lost leadership before the result was known (term " + raft.term() + ")");
     }
 
-    /** The replica takes no part any more: every caller is told why. */
+    /** Fails all requests, because the replica is disabled. */
     void failAll(String reason, @Nullable Throwable cause) {
         failAll(unavailable(reason, cause));
     }
@@ -435,7 +435,6 @@ final class PendingRequests {
         return all;
     }
 
-    /** Tells every caller that waits here. */
     void failAll(FlotillaException cause) {
         for (Proposal proposal : proposals.takeWaiting()) {
             services.fail(proposal, cause);
@@ -476,14 +475,14 @@ final class PendingRequests {
     }
 
     private void abandon(LookupTask lookup, FlotillaException cause) {
-        services.settle(() -> lookup.abandon(cause));
+        services.runCallback(() -> lookup.abandon(cause));
     }
 
     private FlotillaException tooMany(String what, int limit) {
         return new FlotillaException.Busy(key + " already has " + limit + " " + what + ", which is the limit");
     }
 
-    private FlotillaException late(Outcome outcome) {
+    private FlotillaException timeoutError(Outcome outcome) {
         return new FlotillaException.DeadlineExceeded(outcome, key + " request had no result before the deadline");
     }
 

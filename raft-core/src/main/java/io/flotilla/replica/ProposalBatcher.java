@@ -15,7 +15,7 @@ import java.util.ArrayList;
 /** Batches the proposals that wait for one group into blocks. One per step worker, used for each of its replicas in turn. */
 public final class ProposalBatcher {
     /**
-     * While this many blocks of a group wait for commit, proposals wait for company: half the frames at the same
+     * With this many uncommitted blocks, proposals wait and form a larger one. That halves the frames at the same
      * throughput.
      */
     private static final int MAX_UNCOMMITTED_BLOCKS = 3;
@@ -23,7 +23,7 @@ public final class ProposalBatcher {
     private final ArrayList<byte[]> payloads = new ArrayList<>();
     private final ArrayList<Proposal> batched = new ArrayList<>();
 
-    /** Appends what waits, as far as the leader takes it now; the rest stays. */
+    /** Appends as many waiting proposals as the leader accepts now. */
     void append(RaftNode raft, PendingProposals pending, long groupUid, long nowNs, Measurements metrics) {
         ArrayDeque<Proposal> waiting = pending.waiting();
         while (pending.isWorthAppending() && raft.canPropose() && raft.uncommittedBlocks() < MAX_UNCOMMITTED_BLOCKS) {

@@ -5,15 +5,11 @@ import io.flotilla.request.MemoryLimit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The bytes that proposals of one group may hold until they are applied: a limit of the group, and what is borrowed of the host's budget for
- * them. Thread safe, and a proposal within what is borrowed costs one compare and exchange.
+ * Limits the bytes that the proposals of one group hold until they are applied. It borrows them in portions from the
+ * host's budget. Thread safe; a proposal that fits the borrowed portions costs one compare-and-set.
  *
- * <p>Both figures are one number, for each decision needs both at one moment:
- *
- * <pre>
- *   63          36                     0
- *   │ portions  │ bytes under way      │      until it is retired: bytes ≤ portions × PORTION_BYTES
- * </pre>
+ * <p>One atomic long holds both numbers: the portions in its high bits, and the bytes in flight in its low {@link
+ * #BYTES_BITS}. Until the limit is retired, the bytes never exceed the portions.
  */
 public final class ProposalLimit implements MemoryLimit {
     /** The unit in which replicas borrow, in bytes. Small, so that the budget is enough for very many busy groups. */
@@ -22,8 +18,8 @@ public final class ProposalLimit implements MemoryLimit {
     private static final int BYTES_BITS = 37;
     private static final long BYTES_MASK = (1L << BYTES_BITS) - 1;
     private static final long ONE_PORTION = 1L << BYTES_BITS;
-    /** More than any host has; so neither figure reaches the other. */
-    private static final long MOST_BYTES = 1L << (BYTES_BITS - 2);
+    /** A cap that keeps the two numbers from overflowing into each other. */
+    private static final long MAX_BYTES = 1L << (BYTES_BITS - 2);
 
     /** The most that is borrowed ahead of need, so that a busy group rarely touches the host's budget. */
     private static final long MAX_SPARE_PORTIONS = 64;
@@ -31,20 +27,19 @@ public final class ProposalLimit implements MemoryLimit {
     private final long limitBytes;
     private final MemoryBudget memory;
     private final AtomicLong state = new AtomicLong();
-    /** Guarded by this: borrowing and giving back happen one at a time. */
+    /** Guarded by this, as are all changes to the borrowed portions. */
     private boolean retired;
 
-    /** @param limitBytes of the group; above 32 GiB it counts as that */
+    /** @param limitBytes the group's limit, capped at 32 GiB */
     public ProposalLimit(long limitBytes, MemoryBudget memory) {
-        this.limitBytes = Math.min(limitBytes, MOST_BYTES);
+        this.limitBytes = Math.min(limitBytes, MAX_BYTES);
         this.memory = memory;
     }
 
-    /** Counts {@code bytes}; false, and nothing counted, when one of the limits is reached. */
     @Override
     public boolean admit(long bytes) {
         while (true) {
-            // Not add, look and take back: meanwhile others would be refused for what is refused here.
+            // Adding first and undoing on failure would make concurrent callers fail too.
             long before = state.get();
             long after = (before & BYTES_MASK) + bytes;
             if (after > limitBytes) {
@@ -60,23 +55,22 @@ public final class ProposalLimit implements MemoryLimit {
         }
     }
 
-    /** Gives back what {@link #admit} counted. */
     @Override
     public void release(long bytes) {
         long left = state.addAndGet(-bytes);
         long used = portions(left & BYTES_MASK);
         if (used == 0 || left / ONE_PORTION - used > Math.min(used, 2 * MAX_SPARE_PORTIONS)) {
-            giveBack();
+            returnSparePortions();
         }
     }
 
-    /** Admits nothing more, and holds nothing of the host's budget. */
+    /** Admits nothing from now on, and returns all portions to the host's budget. */
     synchronized void retire() {
         retired = true;
-        giveBack();
+        returnSparePortions();
     }
 
-    /** Bytes admitted and not given back. */
+    /** Bytes admitted and not released. */
     long bytes() {
         return state.get() & BYTES_MASK;
     }
@@ -86,7 +80,7 @@ public final class ProposalLimit implements MemoryLimit {
         return borrowed(state.get());
     }
 
-    /** False if the host has no more. True means only that it is worth another look. */
+    /** Returns false if the host's budget is exhausted. After true, the caller must check again. */
     private synchronized boolean borrow(long need) {
         long held = state.get() / ONE_PORTION;
         long missing = portions(need) - held;
@@ -104,7 +98,7 @@ public final class ProposalLimit implements MemoryLimit {
         return lent;
     }
 
-    private synchronized void giveBack() {
+    private synchronized void returnSparePortions() {
         long before = state.get();
         long kept = kept(before);
         while (kept < before / ONE_PORTION) {

@@ -22,11 +22,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica at run time: what arrives goes to the protocol ({@link RaftNode}); what its {@link Update} asks becomes messages, writes, apply work and
- * answers. Owned by the step worker of its group; every method but the accessors of its handle is called there.
+ * A running replica. It passes inputs to its {@link RaftNode}, and turns each {@link Update} into messages, writes,
+ * apply tasks and results. Owned by the step worker of its group; other threads use only its {@link ReplicaHandle}.
  *
- * <p>Within a turn: {@code on…} and requests first, then {@link #process} once, which submits what callers want and carries out the update. Who waits for
- * what is in {@link PendingRequests}, what the state machine gets in {@link ApplyFeed}, what other threads see in {@link ReplicaHandle}.
+ * <p>In each iteration it first gets its messages and requests, and then one call of {@link #process}. {@link
+ * PendingRequests} holds the requests, and {@link ApplyFeed} feeds the state machine.
  */
 public final class Replica extends Scheduled {
     private final ReplicaKey key;
@@ -47,22 +47,21 @@ public final class Replica extends Scheduled {
     private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
-    /** Its state machine is made anew meanwhile: it votes and takes entries, and does nothing else. */
+    /** Its state machine is restoring a snapshot. Meanwhile it only votes and accepts entries. */
     private boolean installing;
-    /** What an operator has to know before anything else; null for nothing. */
-    private @Nullable String note;
+    /** A status text that overrides the usual one; null for none. */
+    private @Nullable String statusOverride;
 
-    /** When the present turn ends, or the last one did. */
+    /** The protocol time of the latest call of {@link #process}. */
     private long iterationNs;
 
     private boolean touched;
     private boolean retired;
 
     /**
-     * A replica whose protocol is {@code raft}.
-     *
      * @param batcher shared by the replicas of one worker
-     * @param firstReadId a random number of at most 62 bits: a late answer to an earlier incarnation of this replica must name no read of this one
+     * @param firstReadId a random number of at most 62 bits, so that a late response to an earlier process matches no
+     *     read
      */
     public Replica(
             ReplicaHandle handle, RaftNode raft, ReplicaServices services, ProposalBatcher batcher, long firstReadId) {
@@ -84,7 +83,7 @@ public final class Replica extends Scheduled {
         return key;
     }
 
-    /** Which incarnation of the group. */
+    /** The incarnation of the group. */
     public long groupUid() {
         return groupUid;
     }
@@ -93,39 +92,39 @@ public final class Replica extends Scheduled {
         return handle;
     }
 
-    /** The protocol, for the worker's timers and questions. */
     public RaftNode raft() {
         return raft;
     }
 
-    /** Why it takes no part any more; null while it does. */
+    /** Why it is disabled; null while it is active. */
     public @Nullable String failure() {
         return failure;
     }
 
-    /** From its first turn on it only votes and takes entries, because its state machine recovers apart from it. */
+    /**
+     * Makes it only vote and accept entries, while its state machine restores a snapshot. Call before it is processed.
+     */
     public void enterInstallingState(String why) {
         installing = true;
-        note = why;
+        statusOverride = why;
         feed.hold(true);
     }
 
-    /** True for one that only votes and takes entries. */
     public boolean isInstalling() {
         return installing;
     }
 
-    /** Says what an operator has to know before anything else; null for nothing any more. */
-    public void note(@Nullable String words) {
-        note = words;
+    /** Sets a status text that overrides the usual one; null clears it. */
+    public void overrideStatus(@Nullable String text) {
+        statusOverride = text;
     }
 
-    /** The member that lives on {@code hostId}; 0 for none. */
+    /** The member on {@code hostId}; 0 for none. */
     public long memberOn(String hostId) {
         return hosts.memberOn(hostId);
     }
 
-    /** The host of a replica of this group; empty if this one has never heard of it. */
+    /** The host of a replica of this group; empty if it is unknown. */
     public String hostOf(long replicaId) {
         // Its own membership can omit it: one from a snapshot that predates it, or the one that removes it.
         return replicaId == key.replicaId() ? services.hostId() : hosts.hostOf(replicaId);
@@ -136,14 +135,15 @@ public final class Replica extends Scheduled {
         return hostOf(raft.leaderId());
     }
 
-    // ---- what arrives -----------------------------------------------------------------------------------------------
+    // ---- inputs ------ -----------------------------------------------------------------------------------------------
 
     /**
-     * True if {@code message} names this replica and comes from the host that holds its sender. Of one that this replica has never heard of, whoever speaks
-     * first in its name holds it: it may have come while this one was away.
+     * Whether {@code message} is for this replica and comes from the host of its sender. An unknown sender may have
+     * joined while this replica was down, so it is bound to the first host that uses its id.
      *
-     * @param fromStore log store of the host that speaks: a member counts with the one on record
-     * @param isFirstStore it is the store with which the host was met first, which counts where none is on record
+     * @param fromStore the store incarnation of that host, which must match the member's
+     * @param isFirstStore whether that is the first store seen for the host; a member without a recorded store is
+     *     bound to it
      */
     public boolean isFrom(Message message, String fromHost, long fromStore, boolean isFirstStore) {
         if (message.to() != key.replicaId()) {
@@ -157,7 +157,7 @@ public final class Replica extends Scheduled {
         return fromHost.equals(host) && hosts.isStore(message.from(), fromStore, isFirstStore);
     }
 
-    /** The host of a replica, which is the one that speaks if nobody has heard of it before. */
+    /** The host of a replica. An unknown replica is bound to {@code fromHost}. */
     private String hostOf(long replicaId, String fromHost) {
         String host = hosts.hostOf(replicaId);
         if (host.isEmpty()) {
@@ -167,7 +167,7 @@ public final class Replica extends Scheduled {
         return host;
     }
 
-    /** True if {@code message} is for a replica that was on this host before this one, and comes from the host that holds its sender. */
+    /** Whether {@code message} is for an earlier replica on this host, and comes from the host of its sender. */
     public boolean isForFormer(Message message, String fromHost) {
         return message.to() < key.replicaId() && fromHost.equals(hostOf(message.from(), fromHost));
     }
@@ -177,20 +177,18 @@ public final class Replica extends Scheduled {
         raft.notifyIfRemoved(message.from(), nowNs);
     }
 
-    /** The host of another replica, which hears nobody, asks whether that was removed. */
-    public void onOrphan(long replicaId, String fromHost, long nowNs) {
+    /** The host of a replica without a leader asks whether that replica was removed. */
+    public void onRemovalQuery(long replicaId, String fromHost, long nowNs) {
         if (fromHost.equals(hostOf(replicaId, fromHost))) {
             raft.notifyIfRemoved(replicaId, nowNs);
         }
     }
 
-    /** A message from another replica. */
     public void onMessage(Message message, long nowNs) {
         observeClock();
         raft.step(message, nowNs);
     }
 
-    /** An input of the engine. */
     public void onInput(LocalInput input, long nowNs) {
         observeClock();
         raft.step(input, nowNs);
@@ -202,22 +200,21 @@ public final class Replica extends Scheduled {
         }
     }
 
-    /** A proposal waits for the end of the turn. */
+    /** Queues a proposal until the end of the iteration. */
     public void propose(Proposal proposal) {
         requests().add(proposal);
     }
 
-    /** A read waits for the end of the turn. */
+    /** Queues a read until the end of the iteration. */
     public void read(ReadRequest read) {
         requests().add(read);
     }
 
-    /** Someone wants to know when the replica can serve. */
     public void awaitReady(ReadyRequest request) {
         requests().add(request);
     }
 
-    /** Someone asks for another leader; one at a time. */
+    /** Starts or forwards a leadership transfer. Only one can be in progress. */
     public void transfer(TransferRequest request, long nowNs) {
         requests().add(request, nowNs);
     }
@@ -227,7 +224,7 @@ public final class Replica extends Scheduled {
         requests().addMembershipCall(request);
     }
 
-    /** Apply work came back. */
+    /** An apply task has finished. */
     public void onApplied(ApplyTask task, long nowNs) {
         requests().onApplied(task, nowNs);
         Throwable cause = task.failure();
@@ -244,7 +241,7 @@ public final class Replica extends Scheduled {
         requests().serveReads();
     }
 
-    /** The log reader answered. {@code member} 0: for apply. */
+    /** The log reader has read entries for {@code member}, or if that is 0, for the state machine. */
     public void onRange(long member, long low, List<EntryBlock> blocks, long nowNs) {
         if (member == 0) {
             feed.onRange(low, blocks);
@@ -253,9 +250,9 @@ public final class Replica extends Scheduled {
         }
     }
 
-    // ---- the turn ---------------------------------------------------------------------------------------------------
+    // ---- processing-------------------------------------------------------------------------------------------------
 
-    /** Ends the turn of this replica: submits what callers want, carries out the update, feeds the state machine, publishes. */
+    /** Submits the queued requests, handles the resulting update, feeds the state machine, and publishes the status. */
     public void process(long nowNs) {
         touched = false;
         iterationNs = nowNs;
@@ -266,7 +263,7 @@ public final class Replica extends Scheduled {
         if (!installing) {
             snapshots.process(nowNs);
         }
-        // What became committed is applied first: completed callers propose again, and that goes out in this turn.
+        // Committed entries are applied first, so that the next proposals of their callers leave in this iteration.
         drain();
         if (failure == null && requests().submit(nowNs)) {
             drain();
@@ -304,7 +301,7 @@ public final class Replica extends Scheduled {
                                 0, key.groupId(), groupUid, 0, invite.from(), invite.to(), invite.store()));
             } else if (!host.isEmpty()
                     && !(message instanceof Message.Invite && !raft.membership().contains(message.to()))) {
-                services.send(host, installing ? flagged(message, host) : message);
+                services.send(host, installing ? markRestoring(message, host) : message);
             }
         }
         if (update.write != null) {
@@ -338,7 +335,7 @@ public final class Replica extends Scheduled {
     }
 
     /** Tells the leader that the state machine is not restored yet, unless its host could not read that. */
-    private Message flagged(Message message, String host) {
+    private Message markRestoring(Message message, String host) {
         return message instanceof Message.ReplicateAck ack && !services.lacksFeature(host, Handshake.RESTORING_ACKS)
                 ? ack.whileRestoring()
                 : message;
@@ -374,7 +371,6 @@ public final class Replica extends Scheduled {
 
     // ---- callers ----------------------------------------------------------------------------------------------------
 
-    /** The callers that wait here. */
     public Callers callers() {
         return new Callers(requests, snapshots);
     }
@@ -403,7 +399,6 @@ public final class Replica extends Scheduled {
         return requests().takeRepeatable();
     }
 
-    /** Tells every caller that waits here. */
     public void failPending(FlotillaException cause) {
         if (requests != null) {
             requests.failAll(cause);
@@ -411,11 +406,11 @@ public final class Replica extends Scheduled {
         snapshots.failAll(cause);
     }
 
-    // ---- the end, and how it stands ---------------------------------------------------------------------------------
+    // ---- failure and status ------- ---------------------------------------------------------------------------------
 
     /**
-     * This replica is quarantined: the reason is recorded durably and stays visible, its callers are told, other groups go
-     * on. It neither votes nor acknowledges any more, after a restart neither.
+     * Quarantines this replica: records the reason durably, and fails its requests. It no longer votes or
+     * acknowledges, even after a restart. Other groups are not affected.
      */
     public void fail(String reason, @Nullable Throwable cause) {
         if (failure == null) {
@@ -425,7 +420,7 @@ public final class Replica extends Scheduled {
         }
     }
 
-    /** This replica takes part no more in this run, for a reason that is not its own. */
+    /** Disables this replica until its next start, without a quarantine. */
     public void disable(String reason, @Nullable Throwable cause) {
         if (failure != null) {
             return;
@@ -440,20 +435,20 @@ public final class Replica extends Scheduled {
         services.onLeadership(this);
     }
 
-    /** Refreshes the words an operator sees. */
+    /** Refreshes the status text. */
     public void publishStatus(long nowNs) {
         if (failure == null) {
             String active = handle.isWitness() ? "witness" : raft.role().describe();
             String role = installing ? "installing" : active;
-            String words = note;
-            handle.publishRole(role, words != null ? words : raft.status(nowNs));
+            String text = statusOverride;
+            handle.publishRole(role, text != null ? text : raft.status(nowNs));
             handle.publishMatched(raft.matched());
         }
     }
 
-    // ---- work on other threads, and what the log may forget ---------------------------------------------------------
+    // ---- background work and compaction ------------------- ---------------------------------------------------------
 
-    /** True while another thread works for this replica, which is not let go before that has ended. */
+    /** Whether another thread is working for this replica. It cannot be released until that ends. */
     public boolean isBusy() {
         return feed.isBusy() || snapshots.isSaving();
     }
@@ -505,24 +500,27 @@ public final class Replica extends Scheduled {
         return handle.config().electionTimeoutMs() * 1_000_000L;
     }
 
-    /** Asks for a sync of an on-disk machine as its next work; false if there is nothing to sync. */
+    /** Schedules a sync of an on-disk state machine; false if there is nothing to sync. */
     public boolean requestSync() {
         return feed.requestSync();
     }
 
-    /** True if the state machine is durable by itself, so that the log may forget what it has synced. */
-    public boolean keepsOwnState() {
+    /** Whether the state machine is durable by itself, so that the log can be compacted up to its last sync. */
+    public boolean isOnDisk() {
         return handle.machine().kind() == StateMachineKind.ON_DISK;
     }
 
-    /** Entries up to here are durable in the machine's own state or in a snapshot, and in every member's log: nobody needs them from this one. */
+    /**
+     * The index up to which the log can be compacted: those entries are in the state machine's durable state or in a
+     * snapshot, and no member needs them.
+     */
     public long compactable() {
         SnapshotRecord newest = handle.snapshot();
-        long covered = keepsOwnState() ? feed.syncedIndex() : newest == null ? 0 : newest.index();
+        long covered = isOnDisk() ? feed.syncedIndex() : newest == null ? 0 : newest.index();
         return snapshots.compactionIndex(covered, services.allPeersSupportSnapshotTransfer());
     }
 
-    // ---- notes of the worker ----------------------------------------------------------------------------------------
+    // ---- scheduling --------- ----------------------------------------------------------------------------------------
 
     /** Marks the replica as having work in this iteration; false if it was already marked, or is retired. */
     public boolean touch() {
@@ -536,7 +534,7 @@ public final class Replica extends Scheduled {
         return failure == null && !retired;
     }
 
-    /** The replica never acts again, so it gives its state machine no more work. */
+    /** Makes sure that the replica is never processed again, so that it gives its state machine no more work. */
     public void retire() {
         retired = true;
     }

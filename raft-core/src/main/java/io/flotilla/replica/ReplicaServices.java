@@ -21,36 +21,41 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What a replica asks of the step worker that owns it. Called on that worker's thread, within its turn. */
+/** The services that a step worker offers to its replicas. Called on that worker's thread, within an iteration. */
 public interface ReplicaServices {
     /** Queues a message for the host that holds {@code message.to()}. */
     void send(String hostId, Message message);
 
-    /** Adds a write to the turn's batch. */
+    /** Adds a write to this iteration's batch. */
     void save(LogWrite write);
 
-    /** Adds the memberships of a group's log to the turn's batch, which carries the write that changed them. */
+    /** Adds the memberships of a group's log to the batch that has the write that changed them. */
     void recordMemberships(long groupId, long groupUid, List<MembershipEntry> memberships);
 
-    /** The newest committed membership is another than before, or the replica begins with it. */
+    /** The committed membership has changed, or the replica has just started with it. */
     void onCommitted(Replica replica, Membership membership);
 
-    /** Hands over apply work; answered by {@link Replica#onApplied}, perhaps before this returns. */
+    /** Submits an apply task. {@link Replica#onApplied} follows, possibly before this returns. */
     void apply(ApplyTask task);
 
-    /** True if a snapshot thread is free, which {@link #save} then takes; if not, the replica acts again when one may be. */
+    /**
+     * Reserves a snapshot thread for {@link #save(SnapshotTask)}. If none is free, the replica is processed again
+     * later.
+     */
     boolean tryReserveSnapshotThread(Replica replica);
 
-    /** Saves a machine on a snapshot thread; answered by {@link Snapshots#onCaptured}, {@link Snapshots#onSaved} and {@link Snapshots#onRecorded}. */
+    /**
+     * Takes a snapshot on the reserved thread. {@link Snapshots#onCaptured}, {@link Snapshots#onSaved} and {@link
+     * Snapshots#onRecorded} follow.
+     */
     void save(SnapshotTask task);
 
-    /** Where snapshots are kept. */
     SnapshotStorage snapshotStorage();
 
-    /** Runs lookups where user code runs. */
+    /** Runs lookups on a thread for user code. */
     void lookup(LookupTask task);
 
-    /** Reads a range of the log; answered by {@link Replica#onRange}. {@code member} 0 is the replica itself, for apply. */
+    /** Reads a range of the log. {@link Replica#onRange} follows. */
     void readRange(Replica replica, Update.RangeWanted range);
 
     /** Forwards a proposal from a follower to its leader, or fails it if that is not possible. */
@@ -62,7 +67,7 @@ public interface ReplicaServices {
     /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
     boolean lacksFeature(String hostId, long feature);
 
-    /** The log stores that this host has met. */
+    /** The store incarnations of the peers, as far as this host knows them. */
     KnownStores stores(RaftNode raft, Membership membership);
 
     /** A host that must be upgraded before {@code members} can become those of a group; null if there is none. */
@@ -72,38 +77,37 @@ public interface ReplicaServices {
     /** Returns a request to the router, which fails it or lets it wait for a leader. */
     void fail(Request request, FlotillaException cause);
 
-    /** Runs what completes callers' futures, where user code runs. */
-    void settle(Runnable completing);
+    /** Runs a task that completes callers' futures on a thread for user code. */
+    void runCallback(Runnable completing);
 
-    /** A replica is quarantined from now on: makes that durable, and writes it into the log. */
+    /** Persists and logs the quarantine of a replica. */
     void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause);
 
-    /** The group has left the replica behind: its log goes, and a note that it never comes back stays. */
+    /** The group has removed the replica: replaces its log with a tombstone. */
     void onRemoved(Replica replica);
 
-    /** Where callers' futures are completed. */
     Completions completions();
 
-    /** True if state machines run on this thread, one call at a time. */
-    boolean appliesHere();
+    /** Whether state machines run on the step worker's thread. */
+    boolean appliesOnStepWorker();
 
-    /** Tells another host something about this replica's group that has no answer. */
+    /** Sends a request that has no response. */
     void send(String host, HostRequest request);
 
     /** True if that host has just been sent a whole snapshot. */
     boolean isInstallingSnapshot(Replica replica, String toHost);
 
-    /** True if that host may be offered a snapshot now; if not, it waits in line, and the replica asks again when it names the member again. */
+    /** Whether that host may be offered a snapshot now. If not, it is queued, and the replica asks again later. */
     boolean mayOfferSnapshot(Replica replica, String toHost);
 
-    /** The snapshot that a host has begun to fetch, which it can go on with though there is a newer one; null for none. */
+    /** The snapshot that a host has begun to fetch, which it may finish although a newer one exists; null for none. */
     @Nullable
     SnapshotRecord begunSnapshot(Replica replica, String toHost);
 
-    /** Fetches the snapshot that a leader offers from its host, unless that is under way. */
+    /** Fetches the snapshot that a leader offers, unless that is already in progress. */
     void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost);
 
-    /** True if every host that was met can be sent snapshots: older releases need all that they lack from logs. */
+    /** Whether all known peers can receive snapshots. Older releases catch up only from the log. */
     boolean allPeersSupportSnapshotTransfer();
 
     /** Leader, term or role changed. */

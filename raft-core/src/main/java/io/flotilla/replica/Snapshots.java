@@ -161,7 +161,7 @@ public final class Snapshots {
 
     private void answer(List<SnapshotRequest> all, SnapshotRecord record) {
         SnapshotInfo info = new SnapshotInfo(record.groupId(), record.index(), record.term(), record.length());
-        all.forEach(request -> services.settle(() -> request.answer(info)));
+        all.forEach(request -> services.runCallback(() -> request.answer(info)));
         all.clear();
     }
 

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A future that refuses to be waited for where waiting could be for itself: on an engine thread, before it is settled. Futures
- * derived from it do the same.
+ * A future that throws if an engine thread waits for it, because that could deadlock. Futures derived from it do the
+ * same.
  */
 public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<T> {
     /** A completion callback that, unlike a dependent stage, allocates nothing. */
@@ -17,7 +17,10 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
         void onDone(@Nullable T value, @Nullable Throwable cause);
     }
 
-    /** The engine has had its result; callers may settle their future themselves, which says nothing about the engine. */
+    /**
+     * Whether the engine has delivered a result. {@code isDone} cannot tell, because callers may complete their
+     * future.
+     */
     private boolean answered;
 
     private @Nullable Observer<? super T> observer;
@@ -46,9 +49,10 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
     }
 
     /**
-     * What was asked for has happened, with this result. A caller who was told something else before, such as that the deadline has passed, does not hear of it.
+     * Delivers the engine's result. It is dropped if the future is already complete, for example after a timeout.
      *
-     * @throws IllegalStateException if it has happened before: then an entry was applied twice, or this result belongs to another caller
+     * @throws IllegalStateException on a second call, which means that an entry was applied twice or the result
+     *     belongs to another request
      */
     public final void answer(@Nullable T value) {
         if (answered) {
@@ -60,19 +64,19 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
 
     @Override
     public T get() throws InterruptedException, ExecutionException {
-        requireOutside();
+        checkForDeadlock();
         return super.get();
     }
 
     @Override
     public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-        requireOutside();
+        checkForDeadlock();
         return super.get(timeout, unit);
     }
 
     @Override
     public T join() {
-        requireOutside();
+        checkForDeadlock();
         return super.join();
     }
 
@@ -81,7 +85,7 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
         return new CallerFuture<>();
     }
 
-    private void requireOutside() {
+    private void checkForDeadlock() {
         if (!isDone()) {
             EngineThreads.requireOutside("waiting for a future");
         }

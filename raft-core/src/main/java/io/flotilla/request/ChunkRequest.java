@@ -1,6 +1,6 @@
 package io.flotilla.request;
 
-/** One part of a snapshot that this host fetches from another. Made by the engine itself. */
+/** The engine's own request for one chunk of a snapshot on another host. */
 public final class ChunkRequest extends TimedRequest<byte[]> {
     private final long source;
     private final long index;
@@ -8,10 +8,10 @@ public final class ChunkRequest extends TimedRequest<byte[]> {
     private final long offset;
 
     /**
-     * @param source replica that offered the snapshot
-     * @param index last entry that it holds
-     * @param checksum of its file
-     * @param offset of the first byte wanted
+     * @param source the replica that offered the snapshot
+     * @param index the last entry in the snapshot
+     * @param checksum the checksum of its file
+     * @param offset the first byte of the chunk
      */
     public ChunkRequest(long groupId, long source, long index, long checksum, long offset, long timeoutNs) {
         super(groupId, timeoutNs);

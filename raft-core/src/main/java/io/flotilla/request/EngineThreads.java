@@ -2,18 +2,20 @@ package io.flotilla.request;
 
 import io.flotilla.FlotillaException;
 
-/** Knows when a thread runs an engine's agent, so that a call which would wait for itself is refused instead. */
+/**
+ * Marks the threads that run an engine's agents, so that a blocking call on one of them throws instead of deadlocking.
+ */
 public final class EngineThreads {
     private static final ThreadLocal<Boolean> ENGINE = ThreadLocal.withInitial(() -> Boolean.FALSE);
 
     private EngineThreads() {}
 
-    /** The calling thread runs an agent that may run user code. */
+    /** Marks the calling thread. */
     public static void enter() {
         ENGINE.set(Boolean.TRUE);
     }
 
-    /** It does no more. */
+    /** Removes the mark. */
     public static void leave() {
         ENGINE.set(Boolean.FALSE);
     }

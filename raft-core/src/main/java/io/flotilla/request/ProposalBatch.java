@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proposals of one appended block, in its order: the one at {@code firstIndex + i} waits in slot i. Handed from the step
- * worker, which made it, to the apply work that completes it; immutable.
+ * The proposals of one appended block: slot i holds the one at {@code firstIndex + i}. The step worker creates it, and
+ * an apply task completes its proposals.
  */
 public final class ProposalBatch {
     private final long firstIndex;

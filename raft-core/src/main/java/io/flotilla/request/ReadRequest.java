@@ -2,7 +2,7 @@ package io.flotilla.request;
 
 import org.jspecify.annotations.Nullable;
 
-/** A linearizable read on its way, and the future its caller holds. */
+/** A read from the local state machine. */
 public final class ReadRequest extends TimedRequest<@Nullable Object> {
     /** A query that is answered with null instead of being passed to the state machine. */
     public static final Object BARRIER = new Object();
@@ -25,7 +25,6 @@ public final class ReadRequest extends TimedRequest<@Nullable Object> {
         this.query = query;
     }
 
-    /** What the state machine is asked. */
     public Object query() {
         return query;
     }

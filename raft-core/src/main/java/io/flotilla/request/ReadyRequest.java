@@ -2,7 +2,7 @@ package io.flotilla.request;
 
 import org.jspecify.annotations.Nullable;
 
-/** Someone waits until a replica takes part and its group can serve. */
+/** Completes when the local replica is active and its group can serve requests. */
 public final class ReadyRequest extends TimedRequest<@Nullable Void> {
 
     public ReadyRequest(long groupId, long timeoutNs) {

@@ -2,7 +2,7 @@ package io.flotilla.request;
 
 import io.flotilla.SnapshotInfo;
 
-/** Someone wants the present state of a replica's machine to be saved. */
+/** A request to take a snapshot of the local replica. */
 public final class SnapshotRequest extends TimedRequest<SnapshotInfo> {
 
     public SnapshotRequest(long groupId, long timeoutNs) {

@@ -2,21 +2,21 @@ package io.flotilla.request;
 
 import org.jspecify.annotations.Nullable;
 
-/** A leadership transfer on its way, and the future its caller holds. */
+/** A leadership transfer. */
 public final class TransferRequest extends TimedRequest<@Nullable Void> {
     private final long target;
 
     private final boolean forwarded;
     private boolean optional;
 
-    /** @param forwarded it came from another host and goes no further */
+    /** @param forwarded whether it came from another host, and so must not be forwarded again */
     public TransferRequest(long groupId, long target, long timeoutNs, boolean forwarded) {
         super(groupId, timeoutNs);
         this.target = target;
         this.forwarded = forwarded;
     }
 
-    /** Replica that shall lead. */
+    /** The replica that should become the leader. */
     public long target() {
         return target;
     }

@@ -43,7 +43,7 @@ class RequestRouterTest {
         router.forward(request, "h2", 7);
         parts.outbound.flush();
         long id = parts.outbound.unsent().getLong(0);
-        parts.outbound.forgetDropped();
+        parts.outbound.clearDropped();
         return id;
     }
 

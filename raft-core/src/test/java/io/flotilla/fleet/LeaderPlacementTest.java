@@ -122,6 +122,7 @@ class LeaderPlacementTest {
 
         fleet.host(3).undrain();
         fleet.until(() -> placedLeaders(fleet).equals(List.of(2L, 2L, 8L)));
+        fleet.stage.runFor(100); // h1 learns of the last transfer
         long changes = fleet.host(1).info().counters().getOrDefault("leader_changes", 0L);
         fleet.stage.runFor(10_000);
         assertThat(fleet.host(1).info().counters()).containsEntry("leader_changes", changes);

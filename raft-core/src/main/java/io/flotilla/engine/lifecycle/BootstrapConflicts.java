@@ -20,14 +20,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class BootstrapConflicts {
     private static final Logger LOG = LoggerFactory.getLogger(BootstrapConflicts.class);
-    /** Members of such a group speak many times a second. */
-    private static final long BETWEEN_NS = 100_000_000;
+    /** The least time between two notices. The members of a conflicting group send many messages a second. */
+    private static final long NOTICE_INTERVAL_NS = 100_000_000;
 
     private final ActiveReplicas groups;
     private final Lifecycle lifecycle;
     private final Timers timers;
     private final Outbound outbound;
-    /** Groups of which the log says it. */
+    /** The groups whose conflict has been logged. */
     private final TreeSet<Long> logged = new TreeSet<>();
 
     private long nextNs;
@@ -40,20 +40,20 @@ public final class BootstrapConflicts {
         this.nextNs = timers.nowNs();
     }
 
-    /** A host has spoken to a replica of a group that is not here. */
+    /** A peer has sent a message for a group incarnation that has no replica here. */
     public void onUnknownGroupMessage(Message message, String fromHost) {
         ReplicaHandle ours = find(message.groupId());
         if (ours != null && ours.groupUid() != message.groupUid() && timers.nowNs() - nextNs >= 0) {
-            nextNs = timers.nowNs() + BETWEEN_NS;
+            nextNs = timers.nowNs() + NOTICE_INTERVAL_NS;
             tell(ours, fromHost, false);
         }
     }
 
-    /** A host has another group of a number. */
-    public void onOther(HostMessage.BootstrapConflict other, String fromHost) {
+    /** A peer reports a different group with the same id. */
+    public void onConflict(HostMessage.BootstrapConflict other, String fromHost) {
         ReplicaHandle ours = find(other.groupId());
         if (ours == null || ours.groupUid() == other.groupUid()) {
-            return; // the last of these: a stray message made the other host speak
+            return; // in the last case, a stray message caused the report
         }
         if (!other.isAnswer()) {
             tell(ours, fromHost, true);
@@ -72,11 +72,11 @@ public final class BootstrapConflicts {
         } else if (!hasCommands(ours) && (other.hasCommands() || !isKnown)) {
             running.disable(words, null);
         } else {
-            running.note(words);
+            running.overrideStatus(words);
         }
     }
 
-    /** The replica of a group that takes part here, or waits for founders who may never come; null if there is none. */
+    /** The group's replica that is active or waits for its initial members; null if there is none. */
     private @Nullable ReplicaHandle find(long groupId) {
         Replica running = groups.find(groupId);
         if (running == null) {

@@ -56,10 +56,10 @@ import org.slf4j.LoggerFactory;
 public final class Lifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(Lifecycle.class);
 
-    /** Reads are named by rising numbers from a random one, which leaves them this much room. */
-    private static final int READ_ID_ROOM_BITS = 2;
+    /** Read ids count up from a random number. This many high bits start as 0, so that they cannot overflow. */
+    private static final int READ_ID_HEADROOM_BITS = 2;
 
-    /** A replica that is gone from its group, whose last work on other threads is still under way. */
+    /** A replica that has left its worker, and still has work on other threads. */
     private record Stopping(Replica replica, Control.Stop stop) {}
 
     /** The host-wide parts that starting a replica needs. */
@@ -89,8 +89,8 @@ public final class Lifecycle {
 
     private final ArrayList<Stopping> stopping = new ArrayList<>(0);
     private final ArrayList<Control.Stop> leaving = new ArrayList<>(0);
-    /** What the host was promised for its orders and has not got yet. */
-    private final ArrayList<CompletableFuture<?>> promised = new ArrayList<>(0);
+    /** The futures of stop commands that are still pending. */
+    private final ArrayList<CompletableFuture<?>> pendingStops = new ArrayList<>(0);
 
     private @Nullable String fenced;
 
@@ -123,7 +123,7 @@ public final class Lifecycle {
                 router);
     }
 
-    /** The replica that waits for other founders; null if none of that group does. */
+    /** The replica that waits for other initial members; null if the group has none. */
     @Nullable
     ReplicaHandle waiting(long groupId) {
         Control.Start start = starting.waiting.get(groupId);
@@ -243,15 +243,15 @@ public final class Lifecycle {
         }
     }
 
-    /** Lets go of a replica that waits, so that it never becomes active. */
+    /** Discards a waiting replica, so that it never becomes active. */
     void abandon(long groupId) {
-        Control.Start start = takeEarly(groupId);
+        Control.Start start = removeStart(groupId);
         if (start != null) {
             start.handle().retire();
         }
     }
 
-    /** Starts what waited for hosts that have met ours since. */
+    /** Starts the replicas whose initial members have all accepted this host's store by now. */
     public void onPinsChanged() {
         List<Control.Start> all = new ArrayList<>(starting.waiting.values());
         starting.waiting.clear();
@@ -264,21 +264,21 @@ public final class Lifecycle {
             handle.publishRole("failed", "failed: " + fenced);
             return;
         }
-        RaftNode raft = protocol(handle, start.start(), !handle.isWitness());
+        RaftNode raft = createRaftNode(handle, start.start(), !handle.isWitness());
         if (raft == null) {
             return;
         }
-        Replica replica = replica(handle, raft);
+        Replica replica = createReplica(handle, raft);
         add(replica);
         groups.policy().onStarted(replica);
-        if ((isAlone(replica) || (start.bootstrap() != null && campaignsFirst(handle)))
+        if ((isOnlyVoter(replica) || (start.bootstrap() != null && campaignsFirst(handle)))
                 && groups.policy().admitElection(replica)) {
             groups.input(replica, new LocalInput.Campaign());
         }
     }
 
-    /** Null, and said so, if it is to begin with what contradicts itself. */
-    private @Nullable RaftNode protocol(ReplicaHandle handle, InitialState from, boolean mayCampaign) {
+    /** Creates the Raft node. If the stored state is inconsistent, publishes the failure and returns null. */
+    private @Nullable RaftNode createRaftNode(ReplicaHandle handle, InitialState from, boolean mayCampaign) {
         try {
             return new RaftNode(raftConfig(handle, mayCampaign), from, host.random(), observer, timers.protocolNowNs());
         } catch (ProtocolError e) {
@@ -288,8 +288,8 @@ public final class Lifecycle {
         }
     }
 
-    private Replica replica(ReplicaHandle handle, RaftNode raft) {
-        return new Replica(handle, raft, services, batcher, host.random().nextLong() >>> READ_ID_ROOM_BITS);
+    private Replica createReplica(ReplicaHandle handle, RaftNode raft) {
+        return new Replica(handle, raft, services, batcher, host.random().nextLong() >>> READ_ID_HEADROOM_BITS);
     }
 
     private void add(Replica replica) {
@@ -314,8 +314,8 @@ public final class Lifecycle {
                 mayCampaign);
     }
 
-    /** Nobody else votes: there is no leader to wait for. */
-    private static boolean isAlone(Replica replica) {
+    /** Whether the replica is the only voter, so that it need not wait for a leader. */
+    private static boolean isOnlyVoter(Replica replica) {
         Membership now = replica.raft().membership();
         return !now.isJoint()
                 && now.voters().size() == 1
@@ -324,8 +324,7 @@ public final class Lifecycle {
     }
 
     /**
-     * Somebody has to stand first in a new group: one founder, picked by the group's id so that leaderships spread, does at
-     * once what all would do after their election timeouts.
+     * In a new group, one initial member starts an election at once. The group id picks it, which spreads the leaders.
      */
     private static boolean campaignsFirst(ReplicaHandle handle) {
         List<Long> voters = new ArrayList<>(handle.membership().voters().keySet());
@@ -333,45 +332,44 @@ public final class Lifecycle {
         return voters.get(first) == handle.config().replicaId();
     }
 
-    // ---- a snapshot takes the place of the log ----------------------------------------------------------------------
+    // ---- snapshot installation --------------- ----------------------------------------------------------------------
 
-    /** Replicas that go on from a snapshot of another host. */
     public SnapshotInstaller installs() {
         return installs;
     }
 
-    private void startInstallingReplica(ReplicaHandle handle, InitialState from, String words) {
-        RaftNode raft = protocol(handle, from, false);
+    private void startInstallingReplica(ReplicaHandle handle, InitialState from, String text) {
+        RaftNode raft = createRaftNode(handle, from, false);
         if (raft == null) {
             return;
         }
-        Replica caretaker = replica(handle, raft);
-        caretaker.enterInstallingState(words);
-        add(caretaker);
+        Replica temporary = createReplica(handle, raft);
+        temporary.enterInstallingState(text);
+        add(temporary);
     }
 
-    /** The state machine has recovered: its replica takes the place of the caretaker, whose log it goes on with. */
+    /** The state machine has restored the snapshot. Its replica replaces the temporary one, and continues that log. */
     private void replaceInstallingReplica(Control.Start start) {
         long groupId = start.handle().config().groupId();
-        Replica caretaker = installs.end(groupId);
-        if (caretaker == null || caretaker.failure() != null) {
-            String words = caretaker == null
+        Replica temporary = installs.end(groupId);
+        if (temporary == null || temporary.failure() != null) {
+            String text = temporary == null
                     ? "its Raft node cannot start"
-                    : caretaker.handle().statusText();
+                    : temporary.handle().statusText();
             start.handle()
                     .publishRole(
-                            caretaker == null
+                            temporary == null
                                     ? "failed"
-                                    : caretaker.handle().status().role(),
-                            words);
-            if (caretaker != null) {
-                groups.add(caretaker);
+                                    : temporary.handle().status().role(),
+                            text);
+            if (temporary != null) {
+                groups.add(temporary);
             }
             return;
         }
-        caretaker.handle().retire();
+        temporary.handle().retire();
         InitialState from =
-                caretaker.raft().restart().withAppliedIndex(start.start().appliedIndex());
+                temporary.raft().restart().withAppliedIndex(start.start().appliedIndex());
         Control.Start next = new Control.Start(start.handle(), from, null, List.of(), List.of(), null);
         starting.bootstrapping.put(groupId, next);
         start.records().forEach(writes::add);
@@ -385,20 +383,20 @@ public final class Lifecycle {
     // ---- stop -------------------------------------------------------------------------------------------------------
 
     public void stop(Control.Stop stop) {
-        promise(stop.done());
+        trackStop(stop.done());
         starting.joining.remove(stop.groupId());
         invited.remove(stop.groupId());
-        Control.Start early = takeEarly(stop.groupId());
+        Control.Start early = removeStart(stop.groupId());
         if (early != null) {
             early.handle().retire();
         }
-        if (installs.answers(stop)) {
+        if (installs.deferStop(stop)) {
             return;
         }
         Replica replica =
                 starting.isInstalling(stop.groupId()) ? installs.cancel(stop.groupId()) : groups.remove(stop.groupId());
         if (replica == null) {
-            leave(stop, false, () -> early == null ? null : early.start());
+            finishStop(stop, false, () -> early == null ? null : early.start());
             return;
         }
         replica.failPending(ActiveReplicas.stopped(replica.key().toString()));
@@ -408,26 +406,26 @@ public final class Lifecycle {
         finishStops();
     }
 
-    /** Whoever holds this future is answered in any case, also when the host closes before that. */
-    private void promise(CompletableFuture<?> future) {
-        promised.removeIf(CompletableFuture::isDone);
-        promised.add(future);
+    /** Makes sure that this future completes, even if the host closes first. */
+    private void trackStop(CompletableFuture<?> future) {
+        pendingStops.removeIf(CompletableFuture::isDone);
+        pendingStops.add(future);
     }
 
-    private Control.@Nullable Start takeEarly(long groupId) {
+    private Control.@Nullable Start removeStart(long groupId) {
         acceptedBy.remove(groupId);
         return starting.remove(groupId);
     }
 
-    /** Work on another thread has ended, perhaps the last of a replica that stops. */
+    /** Finishes the stops and installs whose replicas have no more work on other threads. */
     public void finishStops() {
         installs.onWorkEnded();
         stopping.removeIf(entry -> {
             if (entry.replica.isBusy()) {
                 return false;
             }
-            // One that failed may have in memory what it never wrote.
-            leave(
+            // A failed replica may have state in memory that was never written.
+            finishStop(
                     entry.stop,
                     entry.replica.handle().isRemoved(),
                     () -> entry.replica.failure() == null ? entry.replica.raft().restart() : null);
@@ -436,41 +434,40 @@ public final class Lifecycle {
     }
 
     /**
-     * Ends a stop when what the replica wrote is durable, of one that was removed also the note of that, which is written behind all else. A store that is fenced ends it at once, with
-     * nothing to go on from.
+     * Completes a stop once the replica's writes are durable, including the tombstone of a removed one. If the store
+     * has failed, completes it at once, without a state to restart from.
      */
-    private void leave(Control.Stop stop, boolean removed, Supplier<@Nullable InitialState> restart) {
+    private void finishStop(Control.Stop stop, boolean removed, Supplier<@Nullable InitialState> restart) {
         if (fenced != null) {
-            services.settle(() -> stop.done().complete(null));
+            services.runCallback(() -> stop.done().complete(null));
             return;
         }
         leaving.add(stop);
         Runnable end = () -> {
             leaving.remove(stop);
             InitialState found = restart.get();
-            services.settle(() -> stop.done().complete(found));
+            services.runCallback(() -> stop.done().complete(found));
         };
         writes.afterAll(removed ? () -> writes.afterAll(end) : end);
     }
 
     // ---- the host ---------------------------------------------------------------------------------------------------
 
-    /** The store is fenced: nothing starts any more, and what leaves waits for no write. */
+    /** The log store has failed: no replica starts any more, and stops wait for no write. */
     public void onFenced(String reason) {
         fenced = reason;
         installs.onFenced(reason);
-        leaving.forEach(stop -> services.settle(() -> stop.done().complete(null)));
+        leaving.forEach(stop -> services.runCallback(() -> stop.done().complete(null)));
         leaving.clear();
     }
 
-    /** No turn will come any more. */
+    /** The worker has stopped. */
     public void end(FlotillaException cause) {
         stopping.clear();
-        promised.forEach(future -> future.completeExceptionally(cause));
-        promised.clear();
+        pendingStops.forEach(future -> future.completeExceptionally(cause));
+        pendingStops.clear();
     }
 
-    /** Tells how many come and go. */
     public void reportGauges(Gauges load) {
         load.add(
                 "starts_and_stops",

@@ -34,7 +34,7 @@ public final class RemovalProbe {
         }
     }
 
-    /** After a start of many groups, questions from all of them would delay their elections. */
+    /** After a start of many groups, queries from all of them would delay their elections. */
     private boolean awaitsFirstElection(Replica replica) {
         return groups.areManyAwake()
                 && !replica.sleep().used
@@ -52,12 +52,12 @@ public final class RemovalProbe {
         });
     }
 
-    /** A host asks what became of its replica. */
-    public void onOrphan(HostMessage.RemovalQuery orphan, String fromHost) {
+    /** A peer asks whether its replica was removed. */
+    public void onQuery(HostMessage.RemovalQuery orphan, String fromHost) {
         Replica replica = groups.find(orphan.groupId(), orphan.groupUid());
-        // Any other question must not wake the replica: one that waits for its election would then ask too.
+        // Any other query must not wake the replica: one that waits for its election would then send queries too.
         if (replica != null && replica.failure() == null && replica.raft().isRemoved(orphan.replicaId())) {
-            groups.guarded(replica, (r, now) -> r.onOrphan(orphan.replicaId(), fromHost, now));
+            groups.guarded(replica, (r, now) -> r.onRemovalQuery(orphan.replicaId(), fromHost, now));
             groups.touch(replica);
         }
     }

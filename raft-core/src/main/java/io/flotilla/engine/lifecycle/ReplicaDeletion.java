@@ -111,7 +111,7 @@ public final class ReplicaDeletion {
         return groupUid != 0;
     }
 
-    /** No write will become durable any more. */
+    /** The log store has failed, so no deletion will finish. */
     public void fail(FlotillaException cause) {
         failure = cause;
         inFlight.forEach(done -> callbacks.run(() -> done.completeExceptionally(cause)));

@@ -89,7 +89,7 @@ public final class Compaction {
     }
 
     private void compact(Replica replica) {
-        if (replica.keepsOwnState()) {
+        if (replica.isOnDisk()) {
             syncs.add(replica);
             long index = replica.compactable();
             if (index >= replica.raft().firstIndex()) {

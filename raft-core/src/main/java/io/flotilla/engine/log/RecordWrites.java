@@ -44,7 +44,7 @@ public final class RecordWrites {
 
     private void fail(Control.Save save, Outcome outcome, String reason) {
         FlotillaException cause = new FlotillaException.Unavailable(outcome, reason, null);
-        services.settle(() -> save.durable().completeExceptionally(cause));
+        services.runCallback(() -> save.durable().completeExceptionally(cause));
     }
 
     /** No turn will come any more. */

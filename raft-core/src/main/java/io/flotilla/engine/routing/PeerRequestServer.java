@@ -236,12 +236,12 @@ public final class PeerRequestServer {
         if (outbound.isInIteration() && !host.peers().incarnations().isOwn(toHost)) {
             outbound.send(toHost, response);
         } else {
-            inbox.post(new WorkerEvent.Answer(toHost, response));
+            inbox.post(new WorkerEvent.Response(toHost, response));
         }
     }
 
     /** Delivers a response that was produced on another thread, or for a call of this host to itself. */
-    public void deliver(WorkerEvent.Answer answer) {
+    public void deliver(WorkerEvent.Response answer) {
         if (host.peers().incarnations().isOwn(answer.hostId())) {
             router.onResponse(answer.response(), answer.hostId());
         } else {

@@ -291,7 +291,7 @@ public final class ApplyPool {
             }
             retired = replace();
             if (retired && now instanceof GroupWork work) {
-                work.leaveThread();
+                work.releaseThread();
             }
             LOG.error(
                     "{}; {}",

@@ -57,14 +57,14 @@ public final class CallbackExecutor {
         }
     }
 
-    /** Offers again what waits. */
+    /** Submits the buffered tasks again. */
     public void retry() {
         while (!waiting.isEmpty() && applyPool.offer(waiting.getFirst())) {
             waiting.removeFirst();
         }
     }
 
-    /** Pieces of work that wait here for room. */
+    /** The number of buffered tasks. */
     public int waiting() {
         return waiting.size();
     }

@@ -93,7 +93,7 @@ public final class SnapshotFetcher {
         Download known = byGroup.get(offer.groupId());
         if (!groups.isHere(replica)
                 || replica.isInstalling()
-                || (known != null && (known.isUnderWay() || known.isPausing(timers.nowNs())))
+                || (known != null && (known.isInFlight() || known.isBackingOff(timers.nowNs())))
                 || !transfers.taken().take(slotOf(replica), timers.nowNs())) {
             return;
         }
@@ -123,7 +123,7 @@ public final class SnapshotFetcher {
     private void askForNext(Download download) {
         long received = download.file.received();
         download.replica.handle().publishFetched(received);
-        download.replica.note("fetching a snapshot from host " + download.fromHost() + ": " + received + " of "
+        download.replica.overrideStatus("fetching a snapshot from host " + download.fromHost() + ": " + received + " of "
                 + download.offer().length() + " bytes");
         var unused = ask(download, received).whenComplete((bytes, cause) -> {
             if (bytes != null) {
@@ -221,9 +221,9 @@ public final class SnapshotFetcher {
             return;
         }
         Replica replica = download.replica;
-        download.rest(spoiled, timers.nowNs());
+        download.pause(spoiled, timers.nowNs());
         transfers.taken().give(slotOf(replica));
-        replica.note("needs a snapshot; retrying the transfer: " + why);
+        replica.overrideStatus("needs a snapshot; retrying the transfer: " + why);
         replica.handle().publishSnapshotFailure("the snapshot cannot be fetched: " + why);
         LOG.warn("{} snapshot transfer failed and will be retried: {}", replica.key(), why);
     }
@@ -231,7 +231,7 @@ public final class SnapshotFetcher {
     /** Lets go of what nobody goes on with. */
     public void runHousekeeping() {
         for (Download download : new ArrayList<>(byGroup.values())) {
-            if (!download.isUnderWay() && (download.restsForNs(timers.nowNs()) > REST_NS || !isNeeded(download))) {
+            if (!download.isInFlight() && (download.pausedForNs(timers.nowNs()) > REST_NS || !isNeeded(download))) {
                 forget(download);
                 groups.touchIfHere(download.replica); // a sleeping replica does not refresh its status
             }
@@ -249,7 +249,7 @@ public final class SnapshotFetcher {
     private void forget(Download download) {
         if (byGroup.remove(download.offer().groupId(), download)) {
             transfers.taken().give(slotOf(download.replica));
-            download.replica.note(null);
+            download.replica.overrideStatus(null);
             download.replica.handle().publishSnapshotFailure(null);
         }
         transfers.run(() -> {

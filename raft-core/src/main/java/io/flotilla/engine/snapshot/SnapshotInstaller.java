@@ -36,24 +36,24 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   1 The replica leaves {@link ActiveReplicas}, and its work on other threads finishes.
  *   2 One write batch replaces its log, memberships and snapshot record.
- *   3 A temporary replica (the caretaker) runs with the log after the snapshot and no state machine.
+ *   3 A temporary replica runs with the log after the snapshot and no state machine.
  *   4 The state machine finishes restoring the snapshot, and the replica resumes.
  * </pre>
  *
- * <p>The caretaker votes and accepts entries, which the group may need if other members fail. It never leads, applies
+ * <p>The temporary replica votes and accepts entries, which the group may need if other members fail. It never leads, applies
  * entries or takes snapshots. After a crash before step 2, the replica restarts from its old log. After a later crash,
  * the snapshot is restored again, regardless of the state machine's own data.
  */
 public final class SnapshotInstaller {
-    /** After a state machine has failed to recover; doubled each time. */
+    /** The pause after a failed restore; doubled each time. */
     private static final long RETRY_NS = 5_000_000_000L;
 
     private static final int MAX_DOUBLINGS = 6;
 
-    /** How a replica begins that only takes care. */
+    /** Starts the temporary replica. */
     @FunctionalInterface
-    public interface Caretakers {
-        void start(ReplicaHandle handle, InitialState from, String words);
+    public interface TemporaryReplicas {
+        void start(ReplicaHandle handle, InitialState from, String text);
     }
 
     private static final class Install {
@@ -61,13 +61,13 @@ public final class SnapshotInstaller {
         final SnapshotHeader header;
         final SnapshotRecord record;
         boolean writing;
-        /** Where the log goes on, once that is durable. */
+        /** The state of the log after the snapshot; null until that is durable. */
         @Nullable
         InitialState next;
 
         Control.@Nullable Stop stop;
         int failures;
-        /** When the machine is to recover again; means nothing while {@link #failed} is false. */
+        /** When the restore is retried. Valid while {@link #failed} is set. */
         long retryAtNs;
 
         boolean failed;
@@ -78,7 +78,7 @@ public final class SnapshotInstaller {
             this.record = record;
         }
 
-        String words() {
+        String statusText() {
             return "installing a snapshot up to index " + record.index();
         }
     }
@@ -90,7 +90,7 @@ public final class SnapshotInstaller {
     private final PendingWrites writes;
     private final ReplicaServices services;
     private final SnapshotScheduler saves;
-    private final Caretakers caretakers;
+    private final TemporaryReplicas temporaryReplicas;
     private final RequestRouter router;
     private final TreeMap<Long, Install> byGroup = new TreeMap<>();
 
@@ -102,7 +102,7 @@ public final class SnapshotInstaller {
             PendingWrites writes,
             ReplicaServices services,
             SnapshotScheduler saves,
-            Caretakers caretakers,
+            TemporaryReplicas temporaryReplicas,
             RequestRouter router) {
         this.transfers = transfers;
         this.events = events;
@@ -110,7 +110,7 @@ public final class SnapshotInstaller {
         this.writes = writes;
         this.services = services;
         this.saves = saves;
-        this.caretakers = caretakers;
+        this.temporaryReplicas = temporaryReplicas;
         this.router = router;
         this.starting = starting;
     }
@@ -120,7 +120,7 @@ public final class SnapshotInstaller {
         return byGroup.remove(groupId);
     }
 
-    /** The snapshot is here, whole, and the replica lacks it. */
+    /** Starts to install a snapshot that was received completely. */
     void begin(Replica replica, SnapshotHeader header, SnapshotRecord record) {
         Install install = new Install(replica, header, record);
         groups.remove(record.groupId());
@@ -128,13 +128,13 @@ public final class SnapshotInstaller {
         starting.installing.add(record.groupId());
         replica.takeRepeatable().forEach(router::dispatch);
         replica.failPending(new FlotillaException.Unavailable(
-                Outcome.UNKNOWN, replica.key() + " " + install.words() + "; try again", null));
+                Outcome.UNKNOWN, replica.key() + " " + install.statusText() + "; try again", null));
         replica.handle().machine().stopSaving();
-        replica.handle().publishRole("installing", install.words());
+        replica.handle().publishRole("installing", install.statusText());
         onWorkEnded();
     }
 
-    /** Work on another thread has ended, perhaps the last of a replica that waits for it. */
+    /** Continues the installs whose replicas have no more work on other threads. */
     public void onWorkEnded() {
         for (Install install : new ArrayList<>(byGroup.values())) {
             if (install.writing || install.replica.isBusy()) {
@@ -143,7 +143,7 @@ public final class SnapshotInstaller {
             if (install.replica.failure() == null) {
                 install.writing = true;
                 writes.afterAll(() -> replaceLog(install));
-            } else { // its machine has failed at the last: it stays what it is, and visible
+            } else { // its state machine failed in its last task, so it stays visible as a disabled replica
                 remove(install.record.groupId());
                 saves.delete(install.record.name());
                 groups.add(install.replica);
@@ -151,7 +151,7 @@ public final class SnapshotInstaller {
         }
     }
 
-    /** What was there before is durable; now everything changes at once. */
+    /** Replaces the log with the snapshot in one batch. All earlier writes must be durable. */
     private void replaceLog(Install install) {
         SnapshotHeader header = install.header;
         ReplicaKey key = install.replica.key();
@@ -189,11 +189,11 @@ public final class SnapshotInstaller {
         Control.Stop stop = install.stop;
         if (stop != null) {
             remove(install.record.groupId());
-            services.settle(() -> stop.done().complete(next));
+            services.runCallback(() -> stop.done().complete(next));
             return;
         }
         install.next = next;
-        caretakers.start(handle, next, install.words());
+        temporaryReplicas.start(handle, next, install.statusText());
         recover(install, next);
     }
 
@@ -201,7 +201,7 @@ public final class SnapshotInstaller {
         install.failed = !transfers.recover(new Recovery(install.replica.handle(), next, events));
     }
 
-    /** A state machine makes itself from a snapshot. */
+    /** Restores a state machine from the snapshot. */
     private record Recovery(ReplicaHandle handle, InitialState next, GroupEvents events) implements GroupWork {
         @Override
         public void run() {
@@ -210,20 +210,20 @@ public final class SnapshotInstaller {
 
         @Override
         public void abandon(FlotillaException cause) {
-            // nobody waits for it: the next start recovers again
+            // no caller waits, and the next start restores again
         }
     }
 
-    /** The state machine could not: it is tried again after a while. */
+    /** Schedules a retry after a failed restore. */
     public void onNotRecovered(Control.NotRecovered order, long nowNs) {
         Install install = byGroup.get(order.handle().key().groupId());
         if (install != null && install.replica.handle() == order.handle()) {
             install.failed = true;
             install.retryAtNs = nowNs + (RETRY_NS << Math.min(install.failures, MAX_DOUBLINGS));
             install.failures++;
-            Replica caretaker = groups.find(order.handle().key().groupId());
-            if (caretaker != null) {
-                caretaker.note(install.words() + "; retrying after a failure: " + order.reason());
+            Replica temporary = groups.find(order.handle().key().groupId());
+            if (temporary != null) {
+                temporary.overrideStatus(install.statusText() + "; retrying after a failure: " + order.reason());
             }
         }
     }
@@ -236,7 +236,7 @@ public final class SnapshotInstaller {
         }
     }
 
-    /** Tries again what is due. */
+    /** Retries the restores that are due. */
     public void runHousekeeping(long nowNs) {
         for (Install install : byGroup.values()) {
             InitialState next = install.next;
@@ -246,14 +246,14 @@ public final class SnapshotInstaller {
         }
     }
 
-    /** The replica goes on, with a state machine that has recovered: the caretaker's log is its own. Null if there was none. */
+    /** Ends the install after a successful restore. Returns the temporary replica; null if there is none. */
     public @Nullable Replica end(long groupId) {
         Install install = remove(groupId);
         return install == null ? null : groups.remove(groupId);
     }
 
-    /** True if the replica is just between two logs: {@code stop} is answered when the new one is durable. */
-    public boolean answers(Control.Stop stop) {
+    /** Defers {@code stop} until the new log is durable, if that is being written. Returns whether it did. */
+    public boolean deferStop(Control.Stop stop) {
         Install install = byGroup.get(stop.groupId());
         if (install == null || !install.writing || install.next != null) {
             return false;
@@ -262,7 +262,10 @@ public final class SnapshotInstaller {
         return true;
     }
 
-    /** Ends what is under way, because the replica is stopped. @return the replica or its caretaker, which is to be stopped as any other; null if that could not start */
+    /**
+     * Cancels the install. Returns the original or the temporary replica, for the caller to stop; null if there is
+     * none.
+     */
     public @Nullable Replica cancel(long groupId) {
         Install install = Objects.requireNonNull(remove(groupId));
         if (install.next != null) {
@@ -272,13 +275,13 @@ public final class SnapshotInstaller {
         return install.replica;
     }
 
-    /** No write will be durable any more. */
+    /** The log store has failed, so no install will finish. */
     public void onFenced(String reason) {
         byGroup.values().forEach(install -> {
             install.replica.handle().publishRole("failed", "failed: " + reason);
             Control.Stop stop = install.stop;
             if (stop != null) {
-                services.settle(() -> stop.done().complete(null));
+                services.runCallback(() -> stop.done().complete(null));
             }
         });
         byGroup.clear();

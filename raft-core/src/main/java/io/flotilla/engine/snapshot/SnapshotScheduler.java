@@ -122,11 +122,11 @@ public final class SnapshotScheduler {
     /** The save is over, but for a file that nobody needs any more. */
     private void end(SnapshotWork work, @Nullable String obsolete) {
         if (obsolete == null) {
-            work.leaveThread();
+            work.releaseThread();
             onRoom();
             return;
         }
-        deleteThen(obsolete, work::leaveThread);
+        deleteThen(obsolete, work::releaseThread);
     }
 
     /** Deletes a snapshot file that no record names any more, as soon as a thread is free. */
@@ -141,7 +141,7 @@ public final class SnapshotScheduler {
         }
     }
 
-    private void deleteThen(String obsolete, Runnable leaveThread) {
+    private void deleteThen(String obsolete, Runnable releaseThread) {
         saveThreads.run(() -> {
             try {
                 snapshotStorage.delete(obsolete);
@@ -151,7 +151,7 @@ public final class SnapshotScheduler {
                         obsolete,
                         e.toString());
             }
-            leaveThread.run();
+            releaseThread.run();
             inbox.post(new WorkerEvent.SnapshotThreadFreed());
         });
     }

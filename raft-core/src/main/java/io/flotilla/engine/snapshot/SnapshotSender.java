@@ -167,7 +167,7 @@ public final class SnapshotSender {
         try {
             byte[] bytes = upload.file.read(part.offset(), length(upload, part));
             inbox.post(
-                    new WorkerEvent.Answer(upload.toHost, new HostResponse.SnapshotChunkOk(part.requestId(), bytes)));
+                    new WorkerEvent.Response(upload.toHost, new HostResponse.SnapshotChunkOk(part.requestId(), bytes)));
         } catch (IOException | RuntimeException e) {
             onDamaged(upload, e);
             refuse(part, upload.toHost, upload.replica.key() + " cannot read its snapshot: " + e);
@@ -191,7 +191,7 @@ public final class SnapshotSender {
 
     private void refuse(SnapshotChunk part, String toHost, String words) {
         FlotillaException cause = new FlotillaException.Unavailable(Outcome.NOT_APPLIED, words, null);
-        inbox.post(new WorkerEvent.Answer(toHost, ForwardedFailure.toResponse(part.requestId(), cause)));
+        inbox.post(new WorkerEvent.Response(toHost, ForwardedFailure.toResponse(part.requestId(), cause)));
     }
 
     /** A file cannot be used: nobody goes on with it. */

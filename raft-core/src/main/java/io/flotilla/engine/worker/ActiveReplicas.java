@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * step worker.
  */
 public final class ActiveReplicas {
-    /** Something done to one replica; what it throws stays with that replica. */
+    /** An operation on one replica. An exception fails only that replica. */
     @FunctionalInterface
     public interface Action {
         void on(Replica replica, long nowNs);
@@ -36,7 +36,7 @@ public final class ActiveReplicas {
     /** With more awake replicas than this, each is maintained only as often as logs are compacted. */
     private final int manyAwake;
 
-    /** So many replicas fit the processor's cache between their input and their action: 32 in production. */
+    /** How many replicas stay in the CPU cache between their input and their processing: 32 in production. */
     private final int cachedReplicas;
 
     private final Timers timers;
@@ -49,7 +49,7 @@ public final class ActiveReplicas {
     private final ArrayList<Replica> replicas = new ArrayList<>();
 
     private SleepPolicy policy = SleepPolicy.NEVER;
-    /** Those that were given something in this turn. */
+    /** The replicas that have had an input in this iteration. */
     private final ArrayList<Replica> touched = new ArrayList<>();
 
     private @Nullable Replica lastFound;
@@ -74,11 +74,11 @@ public final class ActiveReplicas {
     }
 
     /** Whether there is memory for the entries of a message. If not, the message must be dropped. */
-    public boolean hasRoomFor(Replica replica, Message message) {
+    public boolean hasMemoryFor(Replica replica, Message message) {
         return memory.accepts(replica, message, replicas.size(), timers.nowNs());
     }
 
-    /** Gives a replica a message that {@link #hasRoomFor} has accepted. */
+    /** Gives a replica a message that {@link #hasMemoryFor} has accepted. */
     public void receive(Replica replica, Message message) {
         guarded(replica, message, Replica::onMessage);
         if (message instanceof Message.Replicate && replica.sleep().isAwake()) {
@@ -90,7 +90,6 @@ public final class ActiveReplicas {
         return replicaTimers;
     }
 
-    /** The replicas that lead. */
     public Leaders leaders() {
         return leaders;
     }
@@ -104,7 +103,7 @@ public final class ActiveReplicas {
         return policy;
     }
 
-    // ---- which there are --------------------------------------------------------------------------------------------
+    // ---- the set of replicas --------------------------------------------------------------------------------------------
 
     public void add(Replica replica) {
         byGroup.put(replica.key().groupId(), replica);
@@ -158,9 +157,9 @@ public final class ActiveReplicas {
         return byGroup.size() - replicas.size();
     }
 
-    /** Takes a replica out, so that it never acts again. Returns null if there is none. */
+    /** Removes a replica, which is never processed again. Returns null if there is none. */
     public @Nullable Replica remove(long groupId) {
-        process(); // its pending writes must be issued, and it must not stay on the list of those that act later
+        process(); // it must issue its pending writes, and leave the list of touched replicas
         Replica replica = byGroup.remove(groupId);
         if (replica != null) {
             lastFound = null;
@@ -195,12 +194,12 @@ public final class ActiveReplicas {
         return replicas.size() > manyAwake;
     }
 
-    /** The awake replica at {@code place}. */
+    /** The awake replica at that position. */
     public Replica get(int place) {
         return replicas.get(place);
     }
 
-    /** The replica of a group. Requests come in runs for one group: the last answer is often the next. */
+    /** Returns the replica of a group. The last result is cached, because requests come in runs for one group. */
     public @Nullable Replica find(long groupId) {
         Replica last = lastFound;
         if (last == null || last.key().groupId() != groupId) {
@@ -220,9 +219,9 @@ public final class ActiveReplicas {
         return byGroup.get(replica.key().groupId()) == replica;
     }
 
-    // ---- what they do -----------------------------------------------------------------------------------------------
+    // ---- processing -- -----------------------------------------------------------------------------------------------
 
-    /** Gives an input of the engine to a replica, which acts on it at the end of the turn. */
+    /** Gives a local input to a replica, which is processed at the end of the iteration. */
     public void input(Replica replica, LocalInput input) {
         if (replica.failure() == null) {
             guarded(replica, input, Replica::onInput);
@@ -230,7 +229,7 @@ public final class ActiveReplicas {
         }
     }
 
-    /** The replica acts at the end of the turn. */
+    /** Schedules the replica for processing at the end of the iteration. */
     public void touch(Replica replica) {
         if (!replica.sleep().isAwake()) {
             policy.wake(replica);
@@ -240,7 +239,7 @@ public final class ActiveReplicas {
         }
     }
 
-    /** As {@link #touch}, for one that may be gone. */
+    /** As {@link #touch}, for a replica that may have been removed. */
     public void touchIfHere(Replica replica) {
         if (isHere(replica)) {
             touch(replica);
@@ -258,7 +257,7 @@ public final class ActiveReplicas {
         }
     }
 
-    /** Those that were given something act on it. */
+    /** Processes all touched replicas. */
     public void process() {
         for (int i = 0; i < touched.size(); i++) {
             Replica replica = touched.get(i);
@@ -277,7 +276,10 @@ public final class ActiveReplicas {
         }
     }
 
-    /** Adapts the timer and the heartbeats of a replica to its state. One that is suspended does that when it wakes. */
+    /**
+     * Adapts the timer and the heartbeats of a replica to its state. For a suspended replica, that happens when it
+     * wakes.
+     */
     public void reschedule(Replica replica) {
         if (replica.sleep().isAwake()) {
             replicaTimers.onChanged(replica);
@@ -285,7 +287,7 @@ public final class ActiveReplicas {
         }
     }
 
-    /** The log reader answered, perhaps for a replica that is gone meanwhile. */
+    /** Delivers the result of a log read, unless its replica was removed in the meantime. */
     public void onRange(WorkerEvent.Range range) {
         memory.onDelivered(range.blocks());
         Replica replica = range.replica();
@@ -300,12 +302,12 @@ public final class ActiveReplicas {
         touch(replica);
     }
 
-    /** Does something to one replica; a broken invariant or a bug fails that replica alone. */
+    /** Runs an operation on a replica. A broken invariant or a bug fails only that replica. */
     public void guarded(Replica replica, Action action) {
         guarded(replica, action, (r, what, now) -> what.on(r, now));
     }
 
-    /** The same with an argument. */
+    /** As {@link #guarded(Replica, Action)}, with an argument. */
     public <T> void guarded(Replica replica, T argument, Input<T> input) {
         if (!replica.sleep().isAwake()) {
             policy.wake(replica);
@@ -323,14 +325,14 @@ public final class ActiveReplicas {
         }
     }
 
-    /** None takes part any more, for a reason that is not theirs. */
+    /** Disables all replicas because of a host-wide failure. */
     public void disableAll(String reason) {
         for (Replica replica : all()) {
             replica.disable(reason, null);
         }
     }
 
-    /** What those are told who wait for something that stops. */
+    /** The error for the pending requests of a replica or host that stops. */
     public static FlotillaException stopped(String what) {
         return new FlotillaException.Stopped(Outcome.UNKNOWN, what + " is stopping");
     }
@@ -345,7 +347,7 @@ public final class ActiveReplicas {
         }
     }
 
-    /** Tells every caller that waits at a replica. */
+    /** Fails the pending requests of all replicas. */
     public void failPending(FlotillaException cause) {
         for (Replica replica : all()) {
             replica.failPending(cause);

@@ -37,7 +37,7 @@ public final class Admission {
 
     private long periodStartNs;
 
-    /** The proposals of other hosts in the inbox. */
+    /** The requests of other hosts in the inbox. */
     private int forwarded;
 
     private long taken;

@@ -17,10 +17,10 @@ final class AdmissionSlots {
     private static final long MIN_STUCK_NS = 50_000_000L;
 
     /** Neither time grows beyond this. */
-    private static final long MAX_PATIENCE_NS = 1_000_000_000L;
+    private static final long MAX_EXPIRY_NS = 1_000_000_000L;
 
     /** Both are this multiple of {@link #durationNs}. */
-    private static final int PATIENCE_FACTOR = 6;
+    private static final int EXPIRY_FACTOR = 6;
 
     /** A longer duration raises the estimate by this part of itself, plus {@link #MIN_STEP_NS}. */
     private static final int STEP_DIVISOR = 128;
@@ -81,22 +81,22 @@ final class AdmissionSlots {
     private void estimate(long sampleNs) {
         long stepNs = durationNs / STEP_DIVISOR + MIN_STEP_NS;
         durationNs = sampleNs > durationNs
-                ? Math.min(durationNs + stepNs, MAX_PATIENCE_NS)
+                ? Math.min(durationNs + stepNs, MAX_EXPIRY_NS)
                 : Math.max(durationNs - STEPS_DOWN * stepNs, sampleNs);
     }
 
     /** Call at the start of each iteration. */
     void expire() {
         long nowNs = timers.protocolNowNs();
-        long patienceNs = Math.min(PATIENCE_FACTOR * durationNs, MAX_PATIENCE_NS);
+        long expiryNs = Math.min(EXPIRY_FACTOR * durationNs, MAX_EXPIRY_NS);
         if (taken() < count) {
             progressNs = nowNs;
-        } else if (nowNs - progressNs >= Math.max(MIN_STUCK_NS, patienceNs)) {
+        } else if (nowNs - progressNs >= Math.max(MIN_STUCK_NS, expiryNs)) {
             progressNs = nowNs;
             beginPeriod();
             beginPeriod();
         }
-        if (nowNs - periodStartNs >= Math.max(MIN_PERIOD_NS, patienceNs)) {
+        if (nowNs - periodStartNs >= Math.max(MIN_PERIOD_NS, expiryNs)) {
             periodStartNs = nowNs;
             beginPeriod();
         }

@@ -13,8 +13,11 @@ import org.jspecify.annotations.Nullable;
 /** A control command from the host to a step worker. */
 public sealed interface Control {
     /**
-     * Take a replica. {@code bootstrap} is what its first start must make durable first, null on a restart; {@code waitFor} names the hosts
-     * that must have pinned our store before the replica takes part. A {@code quarantine}d replica is taken to be visible, and takes no part.
+     * Starts a replica.
+     *
+     * @param bootstrap the write that a first start makes durable before anything else; null on a restart
+     * @param waitFor the hosts that must persist this host's store incarnation before the replica becomes active
+     * @param quarantine if not null, the replica is visible but stays disabled, for this reason
      */
     record Start(
             ReplicaHandle handle,
@@ -25,19 +28,19 @@ public sealed interface Control {
             @Nullable String quarantine)
             implements Control {}
 
-    /** Tell the host when a group speaks to a replica that is not there: this host waits to become its member. */
+    /** This host waits to join the group, so an invitation is reported to it. */
     record Expect(long groupId) implements Control {}
 
-    /** Let go of a replica; {@code done} gets what its protocol must be started with again, null if what it has in memory is not to be trusted. */
+    /** Stops a replica. {@code done} gets the state to restart from; null if the state in memory cannot be trusted. */
     record Stop(long groupId, CompletableFuture<@Nullable InitialState> done) implements Control {}
 
-    /** The state machine of a replica that takes over a snapshot could not recover, for this reason. */
+    /** A state machine failed to restore a received snapshot. */
     record NotRecovered(ReplicaHandle handle, String reason) implements Control {}
 
     /** The last call has left the old state machine of a replica that installs a snapshot, so the install can go on. */
     record Released(ReplicaHandle handle) implements Control {}
 
-    /** Make a small record durable; {@code durable} is completed on the step worker when it is. */
+    /** Writes a metadata record. {@code durable} is completed on the step worker. */
     record Save(WriteBatch.RecordWrite write, CompletableFuture<@Nullable Void> durable) implements Control {}
 
     /** Starts to drain. {@code done} gets the groups that no other voter can take over, or that are left at the timeout. */

@@ -19,7 +19,7 @@ public final class Counters implements RaftObserver {
     private volatile int suspended;
     private final Gauges load = new Gauges();
 
-    /** What waits in the worker. */
+    /** The gauges of the worker's pending work. */
     public Gauges load() {
         return load;
     }
@@ -39,7 +39,7 @@ public final class Counters implements RaftObserver {
         return leaderChanges.get();
     }
 
-    /** Messages and inputs that the protocol did not follow. */
+    /** Messages and inputs that the protocol ignored. */
     public long ignored() {
         return ignored.get();
     }
@@ -49,7 +49,7 @@ public final class Counters implements RaftObserver {
         return writeBatches.get();
     }
 
-    /** Snapshots put on record. */
+    /** Snapshots that were taken and recorded. */
     public long snapshots() {
         return snapshots.get();
     }
@@ -96,7 +96,7 @@ public final class Counters implements RaftObserver {
         increment(ignored);
     }
 
-    /** One writer: no locked instruction. */
+    /** There is one writer, so no atomic increment is needed. */
     private static void increment(AtomicLong counter) {
         counter.lazySet(counter.get() + 1);
     }

@@ -10,35 +10,35 @@ import org.jspecify.annotations.Nullable;
  * thread from the submission of a task until its completion event.
  */
 public final class Download {
-    /** After a try that came to nothing; doubled each time. */
+    /** The pause after a failed attempt; doubled each time. */
     private static final long PAUSE_NS = 1_000_000_000L;
 
     private static final int MAX_DOUBLINGS = 6;
 
     public final Replica replica;
     public final IncomingSnapshot file;
-    /** What was begun before and nobody goes on with: it is deleted first. */
-    private @Nullable IncomingSnapshot before;
+    /** The file of an abandoned transfer, which is deleted first. */
+    private @Nullable IncomingSnapshot abandoned;
 
     private SnapshotOffer offer;
     private String fromHost;
     private boolean underWay = true;
     private boolean spoiled;
-    /** Something has come since the last try. */
+    /** Whether a chunk has arrived in this attempt. */
     private boolean progressed;
-    /** Tries that came to nothing, one after another. */
+    /** Consecutive attempts without progress. */
     private int failures;
-    /** When the last try ended. */
-    private long restsSinceNs;
+    /** When the last attempt ended. */
+    private long pausedSinceNs;
 
     public Download(
-            Replica replica, SnapshotOffer offer, String fromHost, IncomingSnapshot file, @Nullable Download before) {
+            Replica replica, SnapshotOffer offer, String fromHost, IncomingSnapshot file, @Nullable Download abandoned) {
         this.replica = replica;
         this.offer = offer;
         this.fromHost = fromHost;
         this.file = file;
-        this.before = before == null ? null : before.file;
-        this.failures = before == null ? 0 : before.failures;
+        this.abandoned = abandoned == null ? null : abandoned.file;
+        this.failures = abandoned == null ? 0 : abandoned.failures;
     }
 
     public SnapshotOffer offer() {
@@ -49,7 +49,7 @@ public final class Download {
         return fromHost;
     }
 
-    /** True if it is for {@code to}, and {@code next} offers the very same file, from whatever host. */
+    /** Whether this transfer is for {@code to}, and {@code next} offers the same file, from any host. */
     public boolean isContinuedBy(Replica to, SnapshotOffer next) {
         return !spoiled
                 && replica == to
@@ -59,47 +59,47 @@ public final class Download {
                 && offer.checksum() == next.checksum();
     }
 
-    /** True while a part is on its way or being stored. */
-    public boolean isUnderWay() {
+    /** Whether a chunk is being fetched or stored. */
+    public boolean isInFlight() {
         return underWay;
     }
 
-    /** Goes on where it stopped. */
+    /** Continues from the last stored chunk. */
     public void resume(SnapshotOffer next, String from) {
         offer = next;
         fromHost = from;
         underWay = true;
     }
 
-    /** Waits to be offered again. What is spoiled begins anew then. */
-    public void rest(boolean isSpoiled, long nowNs) {
+    /** Pauses until the next offer. A damaged transfer then starts from the beginning. */
+    public void pause(boolean isSpoiled, long nowNs) {
         spoiled = isSpoiled;
         underWay = false;
-        restsSinceNs = nowNs;
+        pausedSinceNs = nowNs;
         failures = progressed && !spoiled ? 1 : failures + 1;
         progressed = false;
     }
 
-    /** A part has come. */
+    /** A chunk has arrived. */
     public void onProgress() {
         progressed = true;
     }
 
-    /** True if it is too soon for another try. */
-    public boolean isPausing(long nowNs) {
-        return nowNs - restsSinceNs < PAUSE_NS << Math.min(failures - 1, MAX_DOUBLINGS);
+    /** Whether it is too early for another attempt. */
+    public boolean isBackingOff(long nowNs) {
+        return nowNs - pausedSinceNs < PAUSE_NS << Math.min(failures - 1, MAX_DOUBLINGS);
     }
 
-    /** For how long nobody has gone on with it. */
-    public long restsForNs(long nowNs) {
-        return underWay ? 0 : nowNs - restsSinceNs;
+    /** How long the transfer has been paused. */
+    public long pausedForNs(long nowNs) {
+        return underWay ? 0 : nowNs - pausedSinceNs;
     }
 
-    /** Deletes what was there before. On a thread for files. */
+    /** Deletes the file of an abandoned transfer. Runs on a file I/O thread. */
     public void clear() {
-        IncomingSnapshot obsolete = before;
+        IncomingSnapshot obsolete = abandoned;
         if (obsolete != null) {
-            before = null;
+            abandoned = null;
             obsolete.discard();
         }
     }

@@ -17,7 +17,7 @@ public final class Gauges implements GaugeSink {
         }
     }
 
-    /** What was added since the last call is how it stands. */
+    /** Publishes the values that were added since the last call. */
     public void publish() {
         if (!sum.isEmpty() || !published.isEmpty()) {
             published = Collections.unmodifiableSortedMap(sum);
@@ -25,12 +25,12 @@ public final class Gauges implements GaugeSink {
         }
     }
 
-    /** True if something waited when the worker last looked: then it looks again. */
+    /** Whether any published value is not 0. If so, the worker publishes again. */
     public boolean isLoaded() {
         return !published.isEmpty();
     }
 
-    /** How it stood when the worker last looked; without what was 0. */
+    /** The last published values that are not 0. */
     public SortedMap<String, Long> published() {
         return published;
     }

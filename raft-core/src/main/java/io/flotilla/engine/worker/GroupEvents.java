@@ -23,19 +23,19 @@ public interface GroupEvents {
         public void onRemoved(ReplicaKey key) {}
     };
 
-    /** A group that {@link io.flotilla.engine.Engine#expect} named speaks to a replica that is not here yet. */
+    /** A leader has invited this host to run a replica of its group. */
     void onInvited(Invitation invitation);
 
     /**
-     * A replica here has a snapshot of another host in the place of its log, durably: its state machine has to be closed, and made anew from that. Answered by {@link
-     * Control.Start} with the new one, or by {@link Control.NotRecovered}, unless the replica is being stopped. Called on a thread for that, which may block.
+     * A received snapshot has durably replaced a replica's log, so its state machine must be closed and restored. The
+     * host responds with {@link Control.Start} or {@link Control.NotRecovered}, unless the replica is stopping. Called
+     * on a recovery thread, which may block.
      *
-     * @param handle of the replica, which knows the snapshot
-     * @param next where its log goes on
+     * @param next the state of the log after the snapshot
      */
     void onInstalling(ReplicaHandle handle, InitialState next);
 
-    /** The group has removed its replica here; its log is gone, and a note of that is durable. */
+    /** The group has removed its local replica. The log is deleted, and the tombstone is durable. */
     void onRemoved(ReplicaKey key);
 
     /** Whether the application has a resolver, which is offered every invitation and deletes the state of replicas. */

@@ -12,11 +12,11 @@ import java.util.List;
 /** The messages of one frame for one step worker's groups. Filled by the transport thread, then immutable. */
 public final class InboundBatch {
     public final String fromHost;
-    /** The log store with which that host was met last. */
+    /** The store incarnation in the sender's latest handshake. */
     public final long fromStore;
-    /** It is the one with which the host was met first: what a member means that has none on record. */
+    /** Whether that is the first store seen for the host. A member without a recorded store is bound to that one. */
     public final boolean isFirstStore;
-    /** Length of the frame, which what is in here may hold. */
+    /** The length of the frame, which bounds the memory of this batch. */
     final int bytes;
 
     public final List<Message> messages = new ArrayList<>();

@@ -29,7 +29,7 @@ public final class Inbox {
     private final ManyToOneConcurrentLinkedQueue<Control> controls = new ManyToOneConcurrentLinkedQueue<>();
     private final ManyToOneConcurrentArrayQueue<InboundBatch> network =
             new ManyToOneConcurrentArrayQueue<>(NETWORK_CAPACITY);
-    /** Of the frames whose batches wait. */
+    /** The total length of the queued frames. */
     private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
 
     /** A lower limit for frames with entries, because leaders send those again. */
@@ -42,14 +42,14 @@ public final class Inbox {
     private volatile int loadLimit = Integer.MAX_VALUE;
 
     private volatile AgentHandle worker = AgentHandle.NONE;
-    /** Why requests are answered no more; null while they are. */
+    /** Why requests are refused; null while the worker runs. */
     private volatile @Nullable FlotillaException ended;
 
     public Inbox(long maxAppendBytes) {
         this.maxAppendBytes = maxAppendBytes;
     }
 
-    /** Wakes the worker by {@code running}; before that, what is handed over waits for its first turn. */
+    /** Sets the handle that wakes the worker. Until then, inputs only queue. */
     public void runBy(AgentHandle running) {
         worker = running;
         running.wake();
@@ -59,15 +59,15 @@ public final class Inbox {
         worker.wake();
     }
 
-    // ---- any thread adds --------------------------------------------------------------------------------------------
+    // ---- called by any thread---------------------------------------------------------------------------------------
 
-    /** Adds a request, which is answered in any case; false, and it is not, if too many wait. */
+    /** Queues a request, which then always completes. Returns false, and queues nothing, if the queue is full. */
     public boolean offer(Request request) {
         int limit = loadLimit;
         if ((limit != Integer.MAX_VALUE && isLoad(request) && requests.size() >= limit) || !requests.offer(request)) {
             return false;
         }
-        worker.wake(); // a full fence: the worker's last look finds the request, or this finds that it was the last
+        worker.wake(); // a full fence: either the final drain sees the request, or this thread sees the end
         FlotillaException cause = ended;
         if (cause != null) {
             refuseRequests(cause);
@@ -88,7 +88,7 @@ public final class Inbox {
                 || (local instanceof GroupCallRequest<?> call && call.call() instanceof GroupCall.Query);
     }
 
-    /** Adds an order of the host, which is answered in any case. */
+    /** Queues a control command. Its future, if it has one, always completes. */
     public void submit(Control control) {
         controls.add(control);
         worker.wake(); // a full fence, as for requests
@@ -98,12 +98,15 @@ public final class Inbox {
         }
     }
 
-    public void post(WorkerEvent report) {
-        events.add(report);
+    public void post(WorkerEvent event) {
+        events.add(event);
         worker.wake();
     }
 
-    /** Adds what a frame brought; false if it is dropped because too many wait. {@link #wake} follows. */
+    /**
+     * Queues the contents of a frame; false if they are dropped because the queue is full. Call {@link #wake}
+     * afterwards.
+     */
     public boolean offer(InboundBatch batch) {
         if ((batch.hasAppends() && networkBytes.lentBytes() + batch.bytes > maxAppendBytes)
                 || !networkBytes.take(batch.bytes)) {
@@ -116,9 +119,9 @@ public final class Inbox {
         return taken;
     }
 
-    // ---- the worker takes -------------------------------------------------------------------------------------------
+    // ---- called by the worker---------------------------------------------------------------------------------------
 
-    /** The next report; null if none waits, as for the others. */
+    /** The next event; null if there is none. The other {@code take} methods work alike. */
     public @Nullable WorkerEvent takeEvent() {
         return events.poll();
     }
@@ -146,21 +149,24 @@ public final class Inbox {
         }
     }
 
-    /** Length of the frames that wait. */
+    /** The total length of the queued frames. */
     public long frameBytes() {
         return networkBytes.lentBytes();
     }
 
-    // ---- the end ----------------------------------------------------------------------------------------------------
+    // ---- shutdown---------------------------------------------------------------------------------------------------
 
-    /** No turn will come any more: callers, also those to come, are told {@code cause}. */
+    /** The worker has stopped: fails all queued and later requests with {@code cause}. */
     public void end(FlotillaException cause) {
         ended = cause;
         refuseRequests(cause);
         refuseControls(cause);
     }
 
-    /** Answers what waits when no turn will. What is added meanwhile is seen here, or whoever adds it sees {@link #ended}. */
+    /**
+     * Fails the queued requests. One that is added concurrently is failed here, or by its caller, who sees {@link
+     * #ended}.
+     */
     private void refuseRequests(FlotillaException cause) {
         synchronized (requests) {
             while (!requests.isEmpty()) {

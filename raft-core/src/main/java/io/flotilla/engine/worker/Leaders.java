@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 public final class Leaders {
     private static final Logger LOG = LoggerFactory.getLogger(Leaders.class);
     private static final LocalInput HEARTBEAT_DUE = new LocalInput.HeartbeatDue();
-    private static final LocalInput RESIGN = new LocalInput.StepDown();
-    /** So long, and two election timeouts, a store may be silent until its leaders have had their chance to hand over. */
-    private static final long RESIGN_NS = 7_000_000_000L;
+    private static final LocalInput STEP_DOWN = new LocalInput.StepDown();
+    /** After a store stall of this length plus two election timeouts, leaders that are left step down. */
+    private static final long STEP_DOWN_NS = 7_000_000_000L;
 
     /** With a stalled store, this many times {@code pacedRounds} leaders start a transfer each second. */
     private static final int HANDOVER_FACTOR = 4;
@@ -156,7 +156,7 @@ public final class Leaders {
         all().forEach(leader -> recordStores(leader, peers));
     }
 
-    /** The same for one leader. */
+    /** As {@link #recordStores(PeerIncarnations)}, for one leader. */
     public void recordStores(Replica leader, PeerIncarnations peers) {
         Membership membership = leader.raft().membership();
         if (membership.isChanging() || !membership.learners().isEmpty()) {
@@ -177,44 +177,44 @@ public final class Leaders {
     }
 
     /**
-     * The store owes an answer since {@code silentNs}: its host leads no longer than it must. Its leaders finish nothing that needs this
-     * store, and with their heartbeats they keep others from leading. Whoever cannot be succeeded in order, because the
-     * others lack entries that only this store has, resigns; the others elect one of themselves.
+     * Gives up the leaderships of a host whose log store has stalled for {@code stallNs}. Its leaders cannot finish
+     * writes, but their heartbeats would prevent elections. A leader whose transfer cannot finish, because only this
+     * store has some entries, steps down instead.
      */
-    void stepDownOnStoreStall(long silentNs, long now, Predicate<String> awaitsStore) {
-        if (handOver(now)) {
+    void stepDownOnStoreStall(long stallNs, long now, Predicate<String> awaitsStore) {
+        if (transferLeaderships(now)) {
             LOG.warn(
                     "the log store has stalled for {} ms; transferring leadership to other hosts",
-                    TimeUnit.NANOSECONDS.toMillis(silentNs));
+                    TimeUnit.NANOSECONDS.toMillis(stallNs));
         }
         for (Replica leader : all()) {
             // A voter that has restarted cannot be heard before the stalled store has recorded that.
-            if (silentNs > RESIGN_NS + 2 * leader.electionTimeoutNs()
+            if (stallNs > STEP_DOWN_NS + 2 * leader.electionTimeoutNs()
                     && (successor(leader, now) != 0
                             || leader.raft().membership().voters().values().stream()
                                     .anyMatch(awaitsStore))) {
-                groups.input(leader, RESIGN);
+                groups.input(leader, STEP_DOWN);
             }
         }
     }
 
-    /** Those with a successor that is there give their leadership to it; true if any does. */
-    private boolean handOver(long now) {
-        boolean underWay = false;
+    /** Starts transfers for the leaders that have a responsive successor. Returns whether any has one. */
+    private boolean transferLeaderships(long now) {
+        boolean inProgress = false;
         int remaining = HANDOVER_FACTOR * pacedRounds;
         for (Replica leader : all()) {
             long successor = successor(leader, now);
             if (successor != 0) {
-                underWay = true;
+                inProgress = true;
                 if (!leader.raft().isTransferring() && remaining-- > 0) {
                     groups.input(leader, new LocalInput.Transfer(successor));
                 }
             }
         }
-        return underWay;
+        return inProgress;
     }
 
-    /** The voter that is to lead instead; 0 if none was heard lately. */
+    /** The voter that should take over; 0 if none has answered recently. */
     private static long successor(Replica leader, long now) {
         return leader.raft().successor(now - leader.electionTimeoutNs());
     }

@@ -54,7 +54,7 @@ public final class LogMemory {
         return heldBytes;
     }
 
-    /** Counts what a replica holds after it has acted, and at its maintenance. */
+    /** Counts what a replica holds after it was processed, and at its maintenance. */
     void update(Replica replica, int awake) {
         count(replica, replica.heldBytes());
         if (heldBytes > limitBytes / 2 && replica.countedBytes > share(awake)) {
@@ -145,7 +145,7 @@ public final class LogMemory {
         deliveredBytes += bytesOf(blocks);
     }
 
-    /** Shows the count to the log reader. Call when all replicas have acted. */
+    /** Shows the count to the log reader. Call when all replicas have been processed. */
     void publish() {
         if (publishedBytes != heldBytes) {
             publishedBytes = heldBytes;

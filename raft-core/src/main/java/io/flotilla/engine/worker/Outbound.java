@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * single flush. Owned by the step worker.
  */
 public final class Outbound {
-    /** What is being written for one host. */
+    /** The frames that are being written for one host. */
     private static final class Lane {
         final String hostId;
         final FrameWriter data = new FrameWriter();
@@ -46,27 +46,30 @@ public final class Outbound {
     private final Transport transport;
     private final FrameParts parts = new FrameParts();
     private final List<Lane> lanes = new ArrayList<>();
-    /** Hosts for which a frame was dropped this turn. */
+    /** Hosts for which a frame was dropped in this iteration. */
     private final List<String> dropped = new ArrayList<>();
-    /** Requests that were dropped this turn. */
+    /** Requests that were dropped in this iteration. */
     private final LongArrayList unsent = new LongArrayList();
 
     private long messages;
     private boolean flushWanted;
 
-    /** The thread in whose turn something may be written; null from the flush to the next turn. A thread that races here finds another than itself. */
+    /**
+     * The worker's thread during an iteration, otherwise null. It need not be volatile: no other thread can read
+     * itself here.
+     */
     private @Nullable Thread writing;
 
     public Outbound(Transport transport) {
         this.transport = transport;
     }
 
-    /** What is written from now on, by this thread, leaves with the next {@link #flush}. */
+    /** Messages that this thread writes from now on are sent by the next {@link #flush}. */
     public void beginIteration() {
         writing = Thread.currentThread();
     }
 
-    /** True on the worker's thread while what is written leaves with this turn. Any thread. */
+    /** Whether the calling thread is the worker, within an iteration. Any thread. */
     public boolean isInIteration() {
         return writing == Thread.currentThread();
     }
@@ -108,7 +111,7 @@ public final class Outbound {
         }
     }
 
-    /** Ends the turn: what was written goes to the transport. */
+    /** Ends the iteration, and passes all frames to the transport. */
     public void flush() {
         writing = null;
         for (int i = 0; i < lanes.size(); i++) {
@@ -125,18 +128,18 @@ public final class Outbound {
         }
     }
 
-    /** Hosts whose frames have begun to be dropped, until {@link #forgetDropped}. A host that stays down is listed once. */
+    /** Hosts whose frames have begun to be dropped, until {@link #clearDropped}. A host that stays down is listed once. */
     public List<String> dropped() {
         return dropped;
     }
 
-    /** Ids of the requests that were dropped, until {@link #forgetDropped}. */
+    /** Ids of the requests that were dropped, until {@link #clearDropped}. */
     public LongArrayList unsent() {
         return unsent;
     }
 
-    /** What was dropped has been told to whom it concerns. */
-    public void forgetDropped() {
+    /** Clears {@link #dropped} and {@link #unsent}. */
+    public void clearDropped() {
         dropped.clear();
         unsent.clear();
     }
@@ -148,7 +151,7 @@ public final class Outbound {
         lane.requestIds.clear();
     }
 
-    /** Sends what {@code writer} holds, if anything, and begins its next frame. @return false if it was dropped */
+    /** Sends the frame of {@code writer}, unless it is empty, and begins the next. Returns false if it was dropped. */
     private boolean finish(Lane lane, FrameWriter writer) {
         if (writer.isEmpty()) {
             return true;

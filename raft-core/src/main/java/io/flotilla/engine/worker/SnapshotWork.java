@@ -12,8 +12,8 @@ public final class SnapshotWork implements GroupWork {
     private final SnapshotTask task;
     private final SnapshotThreads threads;
     private final Inbox owner;
-    /** The thread that was taken for it is another's. */
-    private final AtomicBoolean given = new AtomicBoolean();
+    /** Whether its reservation of a snapshot thread has been released. */
+    private final AtomicBoolean threadReleased = new AtomicBoolean();
 
     public SnapshotWork(SnapshotTask task, SnapshotThreads threads, Inbox owner) {
         this.task = task;
@@ -41,16 +41,16 @@ public final class SnapshotWork implements GroupWork {
         return task.written();
     }
 
-    /** The thread is free for another save, which happens once: when this one is over, or when it hangs. */
+    /** Releases the reservation once: when the task ends, or when it hangs. */
     @Override
-    public void leaveThread() {
-        if (given.compareAndSet(false, true)) {
+    public void releaseThread() {
+        if (threadReleased.compareAndSet(false, true)) {
             threads.give();
         }
     }
 
     @Override
     public void abandon(FlotillaException cause) {
-        // its callers wait at the replica, whose step worker tells them
+        // the step worker fails the callers that wait at the replica
     }
 }

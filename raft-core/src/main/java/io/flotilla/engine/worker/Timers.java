@@ -19,7 +19,10 @@ public final class Timers {
     /** The interval of the checks on requests that wait outside a replica. */
     private static final long DEADLINE_PERIOD_NS = 20_000_000L;
 
-    /** A store that owes an answer for so long costs the host its leaderships. Longer than a disk that is merely slow. */
+    /**
+     * After a log store stall of this length, the host gives up its leaderships. A disk that is merely slow stays
+     * below it.
+     */
     private static final long STORE_TIMEOUT_NS = 5_000_000_000L;
 
     /** One status period in this many also syncs state machines and compacts logs. */
@@ -59,7 +62,7 @@ public final class Timers {
         /**
          * Refreshes the status of an awake replica, compacts its log, and may let it sleep.
          *
-         * @return the protocol time of its next maintenance unless it acts; a past time for the usual interval
+         * @return the protocol time of its next maintenance unless it is processed earlier; a past time for the usual interval
          */
         long maintain(Replica replica);
     }
@@ -93,7 +96,7 @@ public final class Timers {
         drainedNs = nowNs;
     }
 
-    /** When the turn began; what callers' deadlines are compared with. */
+    /** When the iteration began. Deadlines of requests are compared with this time. */
     public long nowNs() {
         return nowNs;
     }
@@ -127,7 +130,7 @@ public final class Timers {
         return Math.min(nowNs - drainedNs, MAX_BACKLOG_NS);
     }
 
-    /** A write is on its way to the store. */
+    /** Counts the bytes of a write towards the next early compaction. */
     public void onSaved(LogWrite write) {
         for (int i = 0; i < write.blocks().size(); i++) {
             savedBytes += write.blocks().get(i).length();
@@ -143,7 +146,10 @@ public final class Timers {
         protocolNowNs = nowNs - lostNs;
     }
 
-    /** The turn that began at {@code nowNs} is over; unless {@link #nextDeadlineNs} is asked, the next follows at once. */
+    /**
+     * Ends the iteration that began at {@code nowNs}. The next is expected at once, unless {@link #nextDeadlineNs} is
+     * called.
+     */
     public void endIteration(long nowNs) {
         lastIterationNs = nowNs;
         plannedNs = nowNs;
@@ -165,9 +171,9 @@ public final class Timers {
             savedBytes = isCompactionPeriod() ? 0 : savedBytes;
             statusAtNs = statusAfter(nowNs);
             worker.runHousekeeping();
-            long silentNs = worker.storeStallNs();
-            if (silentNs > STORE_TIMEOUT_NS) {
-                groups.leaders().stepDownOnStoreStall(silentNs, protocolNowNs, worker::awaitsStore);
+            long stallNs = worker.storeStallNs();
+            if (stallNs > STORE_TIMEOUT_NS) {
+                groups.leaders().stepDownOnStoreStall(stallNs, protocolNowNs, worker::awaitsStore);
             }
         }
         if (savedBytes >= COMPACTION_BYTES && nowNs - compactedAtNs >= COMPACTION_PAUSE_NS) {
@@ -188,7 +194,7 @@ public final class Timers {
         return timeNs - Math.floorMod(timeNs - startNs, STATUS_PERIOD_NS) + STATUS_PERIOD_NS;
     }
 
-    /** When the worker must run again by itself. Asked once, at the end of a turn that found nothing to do. */
+    /** When the worker must run again if no input arrives. Call once, after an iteration that found no work. */
     public long nextDeadlineNs(ActiveReplicas groups, boolean callersWait, boolean loaded, long beatFromNs) {
         long next = beatFromNs == Long.MAX_VALUE
                 ? beatFromNs

@@ -18,34 +18,34 @@ public sealed interface WorkerEvent {
     /** Everything in the task's batch is durable. */
     record Durable(WriteTask task) implements WorkerEvent {}
 
-    /** The log store refused for good: nothing of this host can be promised any more. */
+    /** The log store has failed permanently, so this host can neither vote nor acknowledge. */
     record Fenced(String reason) implements WorkerEvent {}
 
-    /** The host takes no part any more, for a reason that is not the log store's. */
+    /** The host is disabled for another reason than a log store failure. */
     record HostDisabled(String reason) implements WorkerEvent {}
 
-    /** Apply work came back. */
+    /** An apply task has finished. */
     record Applied(ApplyTask task) implements WorkerEvent {}
 
-    /** The state that is saved is captured. */
+    /** A snapshot task has captured the state, so updates can continue. */
     record Captured(SnapshotTask task) implements WorkerEvent {}
 
-    /** A save has ended, well or not. */
+    /** A snapshot task has succeeded or failed. */
     record Saved(SnapshotWork work) implements WorkerEvent {}
 
-    /** A leader offers a snapshot to a replica here. */
+    /** A leader offers a snapshot to a local replica. */
     record Offered(Replica replica, Message.SnapshotOffer offer, String fromHost) implements WorkerEvent {}
 
-    /** A part of a snapshot that is fetched is on disk, or {@code failure} says why not. */
+    /** A fetched snapshot chunk is on disk, unless {@code failure} is set. */
     record ChunkStored(Download download, @Nullable IOException failure) implements WorkerEvent {}
 
-    /** A snapshot of a replica here is damaged. */
+    /** The snapshot of a local replica is damaged. */
     record Damaged(Replica replica, SnapshotRecord snapshot) implements WorkerEvent {}
 
     /** A snapshot thread is free. */
     record SnapshotThreadFreed() implements WorkerEvent {}
 
-    /** A range was read; {@code failure} says why not. */
+    /** A range of the log was read, unless {@code failure} is set. */
     record Range(
             Replica replica,
             long member,
@@ -53,37 +53,37 @@ public sealed interface WorkerEvent {
             List<EntryBlock> blocks,
             @Nullable String failure) implements WorkerEvent {}
 
-    /** A host has another group of the same number. */
-    record Other(HostMessage.BootstrapConflict group, String fromHost) implements WorkerEvent {}
+    /** A peer has a different group with the same id. */
+    record ConflictReported(HostMessage.BootstrapConflict group, String fromHost) implements WorkerEvent {}
 
-    /** A replica on another host hears nobody. */
-    record Orphaned(HostMessage.RemovalQuery orphan, String fromHost) implements WorkerEvent {}
+    /** A replica on a peer has no leader, and asks whether it was removed. */
+    record RemovalQueried(HostMessage.RemovalQuery query, String fromHost) implements WorkerEvent {}
 
-    /** A host that has no replica of a group asks where that is led. */
-    record Wanted(long groupId, String fromHost) implements WorkerEvent {}
+    /** A peer without a replica of the group asks for its leader. */
+    record LeaderRequested(long groupId, String fromHost) implements WorkerEvent {}
 
-    /** A host says where a group is led. */
-    record Located(HostMessage.LeaderLookupResponse at, String fromHost) implements WorkerEvent {}
+    /** A peer has answered a leader lookup. */
+    record LeaderReported(HostMessage.LeaderLookupResponse response, String fromHost) implements WorkerEvent {}
 
-    /** Nothing reaches that host now. */
+    /** That host is unreachable. */
     record Unreachable(String hostId) implements WorkerEvent {}
 
     /** The connection to that host is up. */
     record Connected(String hostId) implements WorkerEvent {}
 
-    /** That host connects to this one, perhaps not for the first time: what it was to answer on a former connection, or while it had none, is lost. */
-    record AnswersLost(String hostId) implements WorkerEvent {}
+    /** That host has opened a connection to this one. Responses that it sent earlier may be lost. */
+    record ResponsesLost(String hostId) implements WorkerEvent {}
 
-    /** That host is to be told something. */
+    /** Sends a message to that host. */
     record SendHostMessage(String hostId, HostMessage message) implements WorkerEvent {}
 
     /** This host calls one of its own services. */
     record OwnCall(HostRequest request, String hostId) implements WorkerEvent {}
 
-    /** A request of another host has its answer. */
-    record Answer(String hostId, HostResponse response) implements WorkerEvent {}
+    /** The response to a request of another host is ready. */
+    record Response(String hostId, HostResponse response) implements WorkerEvent {}
 
-    /** The set of hosts that know our store, or that we know, has changed. */
+    /** A peer has persisted this host's store incarnation. */
     record PinsChanged() implements WorkerEvent {}
 
     /** Another host reports that a group was destroyed. */
