@@ -13,15 +13,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds the state machine of one replica: committed and durable entries, in order, one piece of work at a time; while one is under way the
- * next grows. Blocks come from memory, or from the store when they are no longer there (replay after a restart). Owned by the step worker.
- *
- * <pre>
- *   applied ≤ handed ≤ applyTo = min(commit, durable)
- * </pre>
+ * Passes the committed and durable entries of one replica to its state machine, in order, with one task in flight.
+ * Blocks come from memory, or from the log store after a restart or an eviction. Owned by the step worker.
  */
 final class ApplyFeed {
-    /** Most entries in one piece of work: what a turn of an apply thread is bounded by. */
+    /** The most entries in one task, which bounds how long it occupies an apply thread. */
     private static final long MAX_ENTRIES = 16_384;
 
     /** A task takes no further block once it has this many bytes. */
@@ -36,17 +32,16 @@ final class ApplyFeed {
     private final ReplicaServices services;
     /** Reused; null until it is needed, and while the replica sleeps. */
     private @Nullable ApplyTask reused;
-    /** Everything up to here is applied. */
     private long applied;
 
-    /** Of blocks that are applied to their end, in this run. */
+    /** The bytes of the blocks that were applied completely since the replica started. */
     private long appliedBytes;
 
     /** The bytes of the blocks in the running task. */
     private long taskBytes;
 
     private boolean busy;
-    /** Nothing is applied or synced, only looked up. */
+    /** While set, only lookups run: nothing is applied or synced. */
     private boolean held;
 
     private boolean reading;
@@ -54,7 +49,7 @@ final class ApplyFeed {
     private long synced;
     /** Blocks from the store that continue after {@link #applied}. */
     private List<EntryBlock> fromStore = List.of();
-    /** Lookups for the next piece of work. */
+    /** Lookups for the next task. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
 
     ApplyFeed(Replica replica, RaftNode raft, ReplicaMachine machine, ReplicaServices services) {
@@ -78,7 +73,7 @@ final class ApplyFeed {
         return bytes;
     }
 
-    /** Length of the log that was applied in this run. */
+    /** The bytes of log that were applied since the replica started. */
     long appliedBytes() {
         return appliedBytes;
     }
@@ -94,7 +89,10 @@ final class ApplyFeed {
                 && (machine.kind() != StateMachineKind.ON_DISK || machine.commandIndex() <= synced);
     }
 
-    /** While held, the machine stays as it is; lookups go on. Not while it is busy. */
+    /**
+     * Pauses or resumes updates, so that a snapshot can capture the state. Lookups continue. Pause only while no task
+     * runs.
+     */
     void hold(boolean value) {
         held = value;
     }
@@ -103,18 +101,18 @@ final class ApplyFeed {
         return synced;
     }
 
-    /** Syncs before it applies more; false if there is nothing to sync. */
+    /** Makes the next task a sync; false if there is nothing to sync. */
     boolean requestSync() {
         syncWanted = machine.kind() == StateMachineKind.ON_DISK && machine.commandIndex() > synced;
         return syncWanted;
     }
 
-    /** Lookups that must not run beside updates: they join the next piece of work. */
+    /** Adds a lookup that must not overlap with updates to the next task. */
     void add(LookupTask lookup) {
         lookups.add(lookup);
     }
 
-    /** Hands over what may be applied, if nothing is under way; true if it did. */
+    /** Submits the next task, unless one is in flight or there is no work. Returns whether it did. */
     boolean feed(long wanted) {
         long applyTo = held ? applied : wanted;
         boolean syncs = syncWanted && !held;
@@ -149,7 +147,7 @@ final class ApplyFeed {
         return reused;
     }
 
-    /** Nothing will be applied any more. */
+    /** Drops the buffered blocks of a disabled replica. */
     void discard() {
         fromStore = List.of();
     }
@@ -201,7 +199,7 @@ final class ApplyFeed {
         return blocks.get(count - 1).lastIndex();
     }
 
-    /** The work came back without failure; true if anything was applied. */
+    /** The task has succeeded. Returns whether it applied any entries. */
     boolean onDone(ApplyTask done) {
         boolean applies = !done.syncOnly && done.low < done.high;
         if (applies) {
@@ -222,19 +220,19 @@ final class ApplyFeed {
         return applies;
     }
 
-    /** The work came back with a failure: nothing is fed after it. */
+    /** The task has failed. No other task follows. */
     void onFailed(ApplyTask failed) {
         failed.clear();
         busy = false;
     }
 
-    /** True if callers wait for the work under way, or for the next. */
+    /** Whether callers wait for the running task or the next. */
     boolean hasCallers() {
         return !lookups.isEmpty()
                 || (busy && !(task().batches.isEmpty() && task().lookups.isEmpty()));
     }
 
-    /** Adds the callers whose deadline has passed: user code may take as long as it likes, they need not wait for it. */
+    /** Collects the requests whose deadline has passed, so that slow user code does not delay their timeouts. */
     void collectLate(long nowNs, List<Proposal> lateProposals, List<ReadRequest> lateReads) {
         for (int i = 0; i < lookups.size(); i++) {
             lookups.get(i).collectLate(nowNs, lateReads);
@@ -250,14 +248,14 @@ final class ApplyFeed {
         }
     }
 
-    /** Takes the lookups that no work has taken. */
+    /** Removes the lookups that are in no task yet. */
     List<LookupTask> takeLookups() {
         List<LookupTask> all = new ArrayList<>(lookups);
         lookups.clear();
         return all;
     }
 
-    /** The log reader brought blocks from {@code low}; empty means that the log does not have them. */
+    /** The log reader has read blocks from {@code low}. The list is empty if the log does not have them. */
     void onRange(long low, List<EntryBlock> blocks) {
         reading = false;
         if (low != applied + 1 || replica.failure() != null) {

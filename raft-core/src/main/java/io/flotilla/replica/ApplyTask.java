@@ -15,9 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Committed entries {@code [low, high)} on their way to a state machine, with the callers to complete, and lookups that go after them. One per replica,
- * reused: owned by the step worker while idle, by an apply thread from hand-over to report. Meanwhile nobody changes its lists, so that the step
- * worker can look for callers whose deadline passes.
+ * Applies the committed entries {@code [low, high)}, completes their proposals, and then runs lookups. Each replica
+ * reuses one task. An apply thread owns it while it runs; its lists do not change then, so the step worker can check
+ * their deadlines.
  */
 public final class ApplyTask implements ReplicaMachine.Results {
     private final Replica replica;
@@ -26,15 +26,15 @@ public final class ApplyTask implements ReplicaMachine.Results {
     private final Measurements metrics;
     final List<EntryBlock> blocks = new ArrayList<>();
     final List<ProposalBatch> batches = new ArrayList<>();
-    /** Served after the entries; of machines whose lookups must not run beside updates. */
+    /** Lookups that must not overlap with updates. They run after the entries. */
     final List<LookupTask> lookups = new ArrayList<>(0);
-    /** Nothing is applied when the two are equal. */
+    /** The range to apply; empty if {@code low == high}. */
     long low;
 
     long high;
-    /** Sync the machine instead of applying. */
+    /** Whether the task syncs the state machine instead of applying. */
     boolean syncOnly;
-    /** What a sync made durable; 0 for nothing. */
+    /** The index that the sync made durable; 0 for none. */
     long syncedIndex;
     /** The session table at that sync; null if it is unchanged. */
     StoredRecord.@Nullable SessionsRecord checkpoint;
@@ -57,22 +57,21 @@ public final class ApplyTask implements ReplicaMachine.Results {
         this.completions = completions;
     }
 
-    /** The replica to report to. */
     public Replica replica() {
         return replica;
     }
 
-    /** True if it makes an on-disk machine durable, which blocks, and applies nothing. */
+    /** Whether it syncs an on-disk state machine, and applies nothing. */
     public boolean isSync() {
         return syncOnly;
     }
 
-    /** True if the work might wait, for a disk as a rule: it belongs on an apply thread. */
+    /** Whether it may block, usually on a disk, and so must run on an apply thread. */
     public boolean mayBlock() {
         return syncOnly || (low < high && machine.applyMayBlock());
     }
 
-    /** Does the work, on an apply thread, or on the step worker's when it does not block; runs user code. */
+    /** Runs user code, on an apply thread or, if it does not block, on the step worker. */
     public void run() {
         started = true;
         batchAt = 0;
@@ -86,7 +85,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
                 metrics.since(HostMetrics.Sample.APPLY_NS, startNs);
                 metrics.record(HostMetrics.Sample.APPLY_ENTRIES, high - low);
             }
-        } catch (Throwable e) { // whatever user code throws fails its replica, and no thread of the host
+        } catch (Throwable e) { // an exception in user code fails the replica, not the thread
             failure = e;
         }
         deliver();
@@ -107,12 +106,12 @@ public final class ApplyTask implements ReplicaMachine.Results {
         }
     }
 
-    /** Why there was no space for a sync; null when there was. */
+    /** Why the sync failed for lack of space; null if it did not. */
     public @Nullable String syncProblem() {
         return syncProblem;
     }
 
-    /** Why the machine failed; null when it did not. */
+    /** Why the state machine failed; null if it did not. */
     @Nullable
     Throwable failure() {
         return failure;
@@ -177,7 +176,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         }
     }
 
-    /** Tells the callers that this work is not waited for any longer. Any thread. */
+    /** Fails the requests of a task that will not run or is no longer awaited. Any thread. */
     public void abandon(FlotillaException cause) {
         for (ProposalBatch batch : batches) {
             for (int i = 0; i < batch.count(); i++) {

@@ -3,21 +3,23 @@ package io.flotilla.replica;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Where futures are completed, and so what callers chained to them runs: on the executor that they configured, or else on the thread at hand. */
+/**
+ * Chooses where futures complete, and so where their callbacks run: on the configured executor, or on the current
+ * thread.
+ */
 public final class Completions {
     private final @Nullable Executor executor;
 
-    /** @param executor null: the thread at hand */
+    /** @param executor null for the current thread */
     public Completions(@Nullable Executor executor) {
         this.executor = executor;
     }
 
-    /** True if there is an executor. */
     boolean isElsewhere() {
         return executor != null;
     }
 
-    /** Hands {@code completing} to the executor; false if there is none, or it throws. */
+    /** Submits {@code completing} to the executor; false if there is none, or it throws. */
     public boolean handOver(Runnable completing) {
         if (executor == null) {
             return false;
@@ -25,7 +27,7 @@ public final class Completions {
         try {
             executor.execute(completing);
             return true;
-        } catch (Throwable e) { // whatever the callers' executor throws, rejections first, costs no thread of the host
+        } catch (Throwable e) { // an exception from the user's executor must not end an engine thread
             return false;
         }
     }

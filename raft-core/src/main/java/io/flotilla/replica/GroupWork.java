@@ -2,19 +2,20 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 
-/** User code for one replica, which may hang: what apply threads run. */
+/** A task that runs user code for one replica, and so may hang. */
 public interface GroupWork extends Runnable {
-    /** Whose code it is. */
     ReplicaHandle handle();
 
-    /** Rises while a long piece gets on; one that takes long without this hangs. Any thread. */
+    /**
+     * A value that rises while a long task makes progress. A long task without progress counts as stuck. Any thread.
+     */
     default long progress() {
         return 0;
     }
 
-    /** Another thread has taken the place of the one that runs it. */
+    /** Called when the task is stuck, and another thread has replaced the one that runs it. */
     default void releaseThread() {}
 
-    /** It will not run, or is not waited for any longer: its callers are told. May be called while another thread is in {@link #run}. */
+    /** Fails the task's requests, because it will not run or is no longer awaited. May overlap with {@link #run}. */
     void abandon(FlotillaException cause);
 }

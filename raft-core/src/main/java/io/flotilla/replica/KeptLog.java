@@ -3,24 +3,24 @@ package io.flotilla.replica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of a log stays behind a snapshot that covers it: what some member lacks, so that nobody needs a snapshot who is only a little late, but no more than
- * a bound of bytes. Owned by the step worker.
+ * Decides how much of the log stays after a snapshot. Entries that a member lacks are kept up to a limit, so that a
+ * member that lags a little needs no snapshot. Owned by the step worker.
  */
 final class KeptLog {
-    /** Of log that only members need which lack it. */
+    /** The limit on the log that is kept only for lagging members. */
     static final long MAX_BYTES = 32L << 20;
 
-    /** The bound is kept to one part of so many. */
+    /** The limit is tracked in this many segments. */
     private static final int PARTS = 4;
 
     private static final long PART_BYTES = MAX_BYTES / PARTS;
 
-    /** Index of the last entry when each of the last parts was full, as a ring; null before there was one. */
+    /** A ring with the last index of each of the latest segments; null until the first is full. */
     private long @Nullable [] marks;
 
     private long parts;
 
-    /** The state machine has applied everything up to {@code index}, {@code bytes} of log in this run. */
+    /** The state machine has applied the log up to {@code index}, and {@code bytes} of it since the replica started. */
     void onApplied(long index, long bytes) {
         while (bytes / PART_BYTES > parts) {
             if (marks == null) {
@@ -32,11 +32,12 @@ final class KeptLog {
     }
 
     /**
-     * The last entry that the log may forget.
+     * The index up to which the log can be compacted.
      *
-     * @param covered by the snapshot
-     * @param matchedByAll every member has the log up to here
-     * @param snapshotsAreSent members that lack what is forgotten can be sent a snapshot; if not, nothing goes before all have it
+     * @param covered the last index in the snapshot
+     * @param matchedByAll the last index that every member has
+     * @param snapshotsAreSent whether lagging members can be sent a snapshot; if not, the log is kept until all have
+     *     it
      */
     long compactionIndex(long covered, long matchedByAll, boolean snapshotsAreSent) {
         boolean isFull = snapshotsAreSent && marks != null && parts >= PARTS;

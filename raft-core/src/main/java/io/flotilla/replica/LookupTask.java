@@ -5,14 +5,14 @@ import io.flotilla.request.ReadRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads that may be served: runs user lookups and completes their callers. */
+/** Runs the state machine's lookup for reads whose index is applied, and completes them. */
 public final class LookupTask implements GroupWork {
     private final ReplicaHandle handle;
     private final List<ReadRequest> reads;
     private final Completions completions;
     private volatile boolean done;
 
-    /** @param reads not changed any more */
+    /** @param reads must not change afterwards */
     LookupTask(ReplicaHandle handle, List<ReadRequest> reads, Completions completions) {
         this.handle = handle;
         this.reads = reads;
@@ -24,7 +24,7 @@ public final class LookupTask implements GroupWork {
         return handle;
     }
 
-    /** True if a lookup might wait, for a disk as a rule. */
+    /** Whether a lookup may block, usually on a disk. */
     public boolean mayBlock() {
         for (int i = 0; i < reads.size(); i++) {
             Object query = reads.get(i).query();
@@ -53,7 +53,7 @@ public final class LookupTask implements GroupWork {
             answer = read.query() == ReadRequest.BARRIER
                     ? null
                     : handle.machine().lookup(read.query());
-        } catch (Throwable e) { // whatever user code throws is its caller's, and no thread's of the host
+        } catch (Throwable e) { // an exception in user code fails the read, not the thread
             failure = handle.lookupFailure(e);
         }
         if (!completions.isElsewhere()) {
@@ -80,12 +80,12 @@ public final class LookupTask implements GroupWork {
         reads.forEach(read -> read.completeExceptionally(cause));
     }
 
-    /** True when every caller was answered. */
+    /** Whether all reads were served. */
     boolean isDone() {
         return done;
     }
 
-    /** Adds the callers whose deadline has passed and who are not answered. */
+    /** Collects the incomplete reads whose deadline has passed. */
     void collectLate(long nowNs, List<ReadRequest> into) {
         for (int i = 0; i < reads.size(); i++) {
             ReadRequest read = reads.get(i);

@@ -10,16 +10,18 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Which host holds which replica of one group: asked for every message, so a scan over a few numbers. Immutable. */
+/**
+ * Maps the replica ids of one group to hosts. It is consulted for every message, so it scans small arrays. Immutable.
+ */
 final class MemberHosts {
-    /** Strangers are the few that came while this replica was away: more are not remembered. */
+    /** The most non-members that are remembered. They are replicas that joined while this one was down. */
     private static final int MAX_STRANGERS = 16;
 
     private static final SharedValues<List<Membership>, MemberHosts> SHARED = new SharedValues<>(MemberHosts::create);
 
     private final long[] ids;
     private final String[] hosts;
-    /** Log stores that the members count with; 0 where none is on record. */
+    /** The store incarnation of each member; 0 if none is recorded. */
     private final long[] stores;
 
     private final int members;
@@ -35,7 +37,7 @@ final class MemberHosts {
         return SHARED.get(List.of(membership));
     }
 
-    /** Everyone in any of {@code memberships}: who leaves is told so. */
+    /** Includes the members of all {@code memberships}, so that removed ones can still be notified. */
     static MemberHosts of(List<MembershipEntry> memberships) {
         return SHARED.get(memberships.stream().map(MembershipEntry::membership).toList());
     }
@@ -62,7 +64,7 @@ final class MemberHosts {
         return new MemberHosts(ids, hosts, stores, ids.length);
     }
 
-    /** The same with one that speaks and is no member as far as this replica knows. */
+    /** Returns a copy with one more non-member. */
     MemberHosts with(long replicaId, String hostId) {
         int count = ids.length - members == MAX_STRANGERS ? members : ids.length;
         long[] moreIds = Arrays.copyOf(ids, count + 1);
@@ -72,7 +74,7 @@ final class MemberHosts {
         return new MemberHosts(moreIds, moreHosts, stores, members);
     }
 
-    /** The same with a non-member on another host. Returns this object if nothing changes. */
+    /** Returns a copy in which a non-member is on another host; this object if nothing changes. */
     MemberHosts moved(long replicaId, String hostId) {
         for (int i = members; i < ids.length; i++) {
             if (ids[i] == replicaId && !hosts[i].equals(hostId)) {
@@ -84,7 +86,7 @@ final class MemberHosts {
         return this;
     }
 
-    /** The same members with the strangers of {@code before} that are none of them. */
+    /** Returns a copy with those non-members of {@code before} that are still not members. */
     MemberHosts knowing(MemberHosts before) {
         MemberHosts all = this;
         for (int i = before.members; i < before.ids.length; i++) {
@@ -95,7 +97,7 @@ final class MemberHosts {
         return all;
     }
 
-    /** The host of a replica; empty if nobody has heard of it. */
+    /** The host of a replica; empty if it is unknown. */
     String hostOf(long replicaId) {
         for (int i = 0; i < ids.length; i++) {
             if (ids[i] == replicaId) {
@@ -105,7 +107,7 @@ final class MemberHosts {
         return "";
     }
 
-    /** True if the replica counts with this store; see {@link Replica#isFrom}. */
+    /** Whether {@code store} is the store incarnation of that replica; see {@link Replica#isFrom}. */
     boolean isStore(long replicaId, long store, boolean isFirst) {
         for (int i = 0; i < members; i++) {
             if (ids[i] == replicaId) {

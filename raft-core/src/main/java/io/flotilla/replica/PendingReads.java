@@ -8,22 +8,21 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The linearizable reads of one replica. All that arrive in one turn wait under one readId; a batch waits first for its index, then until that
- * index is applied. Owned by the step worker.
+ * The linearizable reads of one replica. Reads that arrive in one iteration form a batch with one read id. A batch
+ * waits for its read index, and then until that index is applied. Owned by the step worker.
  *
- * <p>A question may be lost, so it is asked again, under a new name each time. Names rise: an answer to any name that was given since the reads of a batch
- * came serves them, be it the one that was thought lost or one that was given for others.
+ * <p>A ReadIndex request may be lost, so it is repeated with a new id. Ids rise, and the response to any id that was
+ * issued after a batch arrived is valid for it.
  */
 final class PendingReads {
-    /** Reads that wait together. */
     private static final class Batch {
         final List<ReadRequest> reads;
-        /** The name under which they were asked for first, and last. */
+        /** The ids of its first and its latest ReadIndex request. */
         final long firstId;
 
         long lastId;
         long askedAtNs;
-        /** Where they may be served; -1 until the protocol knows. */
+        /** The read index; -1 until it is known. */
         long index = -1;
 
         Batch(long readId, List<ReadRequest> reads, long askedAtNs) {
@@ -39,7 +38,7 @@ final class PendingReads {
     private long lastReadId;
     private int count;
 
-    /** @param firstReadId below the names that are given: such that no earlier incarnation of the replica gave the same ones */
+    /** @param firstReadId ids start above this; it must differ from those of earlier runs of the replica */
     PendingReads(long firstReadId) {
         lastReadId = firstReadId;
     }
@@ -53,12 +52,11 @@ final class PendingReads {
         return !fresh.isEmpty();
     }
 
-    /** How many have no readId yet. */
+    /** The number of reads without a read id. */
     int freshCount() {
         return fresh.size();
     }
 
-    /** How many wait. */
     int count() {
         return count;
     }
@@ -67,7 +65,7 @@ final class PendingReads {
         return fresh.isEmpty() && issued.isEmpty();
     }
 
-    /** Puts everything fresh under a new readId, which is returned. */
+    /** Forms a batch of the new reads, and returns its read id. */
     long issue(long nowNs) {
         Batch batch = new Batch(++lastReadId, fresh, nowNs);
         fresh = new ArrayList<>(Math.min(fresh.size(), 64));
@@ -80,7 +78,7 @@ final class PendingReads {
         return ++lastReadId;
     }
 
-    /** The protocol answered {@code readId}. */
+    /** The protocol has confirmed the read index for {@code readId}. */
     void onIndex(long readId, long index) {
         for (Batch batch : issued) {
             if (batch.firstId <= readId && batch.index < 0) {
@@ -89,7 +87,7 @@ final class PendingReads {
         }
     }
 
-    /** Takes the reads that were last asked for as {@code readId}, which the protocol could not serve. */
+    /** Removes the reads whose latest request had {@code readId}, which the protocol has dropped. */
     List<ReadRequest> drop(long readId) {
         List<ReadRequest> dropped = new ArrayList<>(0);
         for (Iterator<Batch> all = issued.iterator(); all.hasNext(); ) {
@@ -103,7 +101,7 @@ final class PendingReads {
         return dropped;
     }
 
-    /** Takes the reads that may be served now that {@code applied} is. Earlier ones have their index no later than later ones. */
+    /** Removes the reads whose index is at most {@code applied}. Read indexes never fall from one batch to the next. */
     List<ReadRequest> take(long applied) {
         List<ReadRequest> taken = List.of();
         for (Batch first = issued.peekFirst();
@@ -112,7 +110,7 @@ final class PendingReads {
             issued.removeFirst();
             count -= first.reads.size();
             if (taken.isEmpty()) {
-                taken = first.reads; // as a rule there is one batch, and nothing to copy
+                taken = first.reads; // usually there is one batch, and nothing to copy
             } else {
                 taken.addAll(first.reads);
             }
@@ -121,9 +119,9 @@ final class PendingReads {
     }
 
     /**
-     * Looks for what was asked before {@code askedBeforeNs} and has no index: its question or answer may be lost. A context is never used twice.
+     * Finds the batches that were sent before {@code askedBeforeNs} and still have no index.
      *
-     * @return the new readId under which all of that is to be asked for; 0 if there is none
+     * @return the new read id with which to repeat them; 0 if there are none
      */
     long retry(long askedBeforeNs, long nowNs) {
         long readId = 0;
@@ -155,7 +153,7 @@ final class PendingReads {
         return earliest;
     }
 
-    /** Takes reads whose deadline has passed. */
+    /** Moves the reads whose deadline has passed to {@code into}. */
     void expire(long nowNs, List<ReadRequest> into) {
         expire(fresh, nowNs, into);
         for (Iterator<Batch> all = issued.iterator(); all.hasNext(); ) {
@@ -167,7 +165,6 @@ final class PendingReads {
         }
     }
 
-    /** Takes everything. */
     List<ReadRequest> takeAll() {
         List<ReadRequest> all = new ArrayList<>(fresh);
         for (Batch batch : issued) {

@@ -18,10 +18,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica as other threads know it: how it stands, which its step worker publishes, and the limit that admits its proposals. Thread safe.
+ * The view that other threads have of a replica: the status that its step worker publishes, and the memory limit of
+ * its proposals. Thread safe. Once the replica runs, only its step worker calls the {@code publish} methods, except
+ * {@link #publishStuck}.
  */
 public final class ReplicaHandle {
-    /** Of the entry that holds the founding membership. */
+    /** The index of the entry with the initial membership. */
     private static final long FOUNDING_INDEX = 1;
 
     private final GroupConfig config;
@@ -32,29 +34,31 @@ public final class ReplicaHandle {
     private final MemoryBudget memory;
     private final ProposalLimit limit;
 
-    /** Replaced as a whole, by the step worker alone. */
+    /** Replaced as a whole. */
     private volatile ReplicaStatus status;
     /**
-     * The log's indexes are no part of {@link #status}: they move in every turn of a busy group, and a new record each time would be 256 bytes more for
-     * each lone write. Written from the last to the first and read from the first to the last, they are in order for every reader:
-     * {@code first - 1 ≤ commit ≤ last}.
+     * The log indexes are outside {@link #status}, because they change with every write, and a new record would
+     * allocate 256 bytes. They are written from last to first and read from first to last, so every reader sees {@code
+     * first - 1 ≤ commit ≤ last}.
      */
     private volatile long firstIndex;
 
     private volatile long commitIndex;
     private volatile long lastIndex;
-    /** How far each member is, where this replica leads. */
+    /** The match index of each member, if this replica is the leader. */
     private volatile MatchIndexes matched = MatchIndexes.NONE;
-    /** That the state machine hangs, in words; by whoever watches user code. */
+    /** Describes a state machine call that hangs; null if none does. */
     private volatile @Nullable String stuck;
 
-    /** The newest snapshot on record. */
     private volatile @Nullable SnapshotRecord snapshot;
 
     private volatile long fetchedBytes;
     /** Why the latest attempt to take or to fetch a snapshot failed; null if it did not. */
     private volatile @Nullable String snapshotFailure;
-    /** Told the group id after a change of status, membership, snapshot or first index. Set before the replica starts. */
+    /**
+     * Called with the group id after a change of status, membership, snapshot or first index. Set before the replica
+     * starts.
+     */
     private LongConsumer watcher = groupId -> {};
 
     private volatile boolean destroyed;
@@ -107,12 +111,11 @@ public final class ReplicaHandle {
         return machine;
     }
 
-    /** The newest snapshot on record; null for none. */
+    /** The newest recorded snapshot; null for none. */
     public @Nullable SnapshotRecord snapshot() {
         return snapshot;
     }
 
-    /** A newer snapshot is on record. By the step worker alone, but before it has the replica. */
     public void publishSnapshot(SnapshotRecord newest) {
         snapshot = newest;
         changed();
@@ -159,32 +162,31 @@ public final class ReplicaHandle {
                 : new FlotillaException.LookupFailed(cause);
     }
 
-    /** Gives back the bytes of an appended batch. */
+    /** Releases the permits of an appended batch. */
     void release(long bytes) {
         limit.release(bytes);
     }
 
-    /** The replica is gone: it admits nothing more and holds nothing of the host's memory. */
+    /** The replica has stopped: its limit admits nothing more, and returns its memory to the host. */
     public void retire() {
         limit.retire();
     }
 
-    /** Bytes admitted and not given back. */
+    /** The bytes of proposals in flight. */
     public long uncommittedBytes() {
         return limit.bytes();
     }
 
-    /** Who leads, as the replica knows it. */
+    /** The leader, as far as this replica knows. */
     public LeaderInfo leader() {
         return status.leader();
     }
 
-    /** How it stands; the same object as before if nothing has changed. */
+    /** Returns the same object as before if nothing has changed. */
     public ReplicaStatus status() {
         return status;
     }
 
-    /** All figures of the replica. */
     public GroupInfo info() {
         ReplicaStatus now = status;
         long first = firstIndex;
@@ -205,38 +207,35 @@ public final class ReplicaHandle {
                 matched.toMap());
     }
 
-    /** How it stands, in words; that its state machine hangs before anything else. */
+    /** The status for operators. A state machine that hangs overrides everything else. */
     public String statusText() {
         String hangs = stuck;
         return hangs != null ? hangs : status.text();
     }
 
-    /** True while its state machine does not return. */
+    /** Whether a call into its state machine hangs. */
     public boolean isStuck() {
         return stuck != null;
     }
 
-    /** Says that the state machine hangs, in words, or (null) that it has returned. */
-    public void publishStuck(@Nullable String words) {
-        stuck = words;
+    /** Describes a state machine call that hangs; null when it has returned. */
+    public void publishStuck(@Nullable String text) {
+        stuck = text;
     }
 
-    /** The replica takes no part, for this reason. By the step worker alone. */
     public void publishQuarantine(String reason) {
         publishRole(ReplicaStatus.QUARANTINED, "quarantined: " + reason);
     }
 
-    /** The group has removed the replica: it takes no part ever again. By the step worker alone. */
     public void publishRemoval() {
         publishRole(ReplicaStatus.REMOVED, "removed from its group; it must rejoin to become a member again");
     }
 
-    /** True if the group has removed the replica. */
+    /** Whether the group has removed the replica. That is permanent. */
     public boolean isRemoved() {
         return removed;
     }
 
-    /** The group was destroyed. By the step worker alone. */
     public void publishDestruction() {
         destroyed = true;
         publishRole(ReplicaStatus.REMOVED, "its group was destroyed");
@@ -276,12 +275,11 @@ public final class ReplicaHandle {
         return firstIndex;
     }
 
-    /** What the replica is now, and how it stands in words. By the step worker alone. */
-    public void publishRole(String role, String words) {
+    public void publishRole(String role, String text) {
         ReplicaStatus now = status;
-        if (!now.text().equals(words) || !now.role().equals(role)) {
+        if (!now.text().equals(text) || !now.role().equals(role)) {
             removed = role.equals(ReplicaStatus.REMOVED);
-            status = now.withRole(role, words);
+            status = now.withRole(role, text);
             changed();
         }
     }
@@ -298,7 +296,7 @@ public final class ReplicaHandle {
         }
     }
 
-    /** How far each member is; empty unless the replica leads. */
+    /** Publishes the match index of each member; empty unless the replica is the leader. */
     void publishMatched(SortedMap<Long, Long> nowMatched) {
         matched = nowMatched.isEmpty() ? MatchIndexes.NONE : new MatchIndexes(nowMatched);
     }

@@ -5,24 +5,23 @@ import io.flotilla.model.Membership;
 import java.util.List;
 
 /**
- * How a replica stands, for other threads: what changes now and then, as one value. {@link ReplicaHandle} holds the present one, and what each turn of a
- * busy group changes.
+ * The part of a replica's state that changes rarely, as one immutable value. {@link ReplicaHandle} holds the current
+ * one.
  *
- * @param membership of the group, as this replica knows it
- * @param membershipIndex log index of the entry that made it
- * @param leader who leads, as this replica knows it
- * @param role in lower case; what else it can be is said in {@link io.flotilla.GroupInfo}
- * @param text why it is not moving; "ok" when it is
+ * @param membership the latest membership in this replica's log
+ * @param membershipIndex the log index of that membership
+ * @param leader the leader, as far as this replica knows
+ * @param role in lower case; see {@link io.flotilla.GroupInfo} for the values
+ * @param text why it makes no progress; "ok" otherwise
  */
 public record ReplicaStatus(Membership membership, long membershipIndex, LeaderInfo leader, String role, String text) {
     static final String FAILED = "failed";
     static final String QUARANTINED = "quarantined";
     static final String REMOVED = "removed";
 
-    /** Roles in which it answers nobody. */
     private static final List<String> INACTIVE_ROLES = List.of("waiting", "installing", FAILED, QUARANTINED, REMOVED);
 
-    /** True if it can serve: it takes part and knows a leader. */
+    /** Whether it is active and knows a leader. */
     public boolean isReady() {
         return leader.isKnown() && isActive();
     }
@@ -32,12 +31,11 @@ public record ReplicaStatus(Membership membership, long membershipIndex, LeaderI
         return !INACTIVE_ROLES.contains(role);
     }
 
-    /** True if it takes no part for a fault of its own or of its host. */
+    /** Whether it is disabled by its own failure or that of its host. */
     public boolean hasFailed() {
         return role.equals(FAILED) || role.equals(QUARANTINED);
     }
 
-    /** True if its group has removed it. */
     public boolean isRemoved() {
         return role.equals(REMOVED);
     }
@@ -46,11 +44,11 @@ public record ReplicaStatus(Membership membership, long membershipIndex, LeaderI
         return new ReplicaStatus(inForce, index, leader, role, text);
     }
 
-    ReplicaStatus withLeader(LeaderInfo nowLeads) {
-        return new ReplicaStatus(membership, membershipIndex, nowLeads, role, text);
+    ReplicaStatus withLeader(LeaderInfo newLeader) {
+        return new ReplicaStatus(membership, membershipIndex, newLeader, role, text);
     }
 
-    ReplicaStatus withRole(String nowRole, String nowWords) {
-        return new ReplicaStatus(membership, membershipIndex, leader, nowRole, nowWords);
+    ReplicaStatus withRole(String newRole, String newText) {
+        return new ReplicaStatus(membership, membershipIndex, leader, newRole, newText);
     }
 }

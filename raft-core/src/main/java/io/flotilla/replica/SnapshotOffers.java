@@ -18,20 +18,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader offers to members that lack what its log has forgotten: its own snapshot, or while its host sends as many as it may, that of another member.
+ * Offers snapshots to members that need entries that the leader has compacted. The leader offers its own snapshot, or
+ * if its host is at its limit of transfers, that of another member. Owned by the step worker.
  *
  * <pre>
- *   leader ── SnapshotWanted ──▶ another member      (one that has the log's end)
- *   leader ◀── SnapshotHeld ──── another member
- *   leader ── SnapshotHeld ──▶ who lacks it, and fetches it from there
+ * 1 The leader sends SnapshotWanted to a member that is up to date.
+ * 2 That member answers with SnapshotHeld.
+ * 3 The leader passes SnapshotHeld to the lagging member, which fetches the snapshot from there.
  * </pre>
- *
- * Owned by the step worker.
  */
 public final class SnapshotOffers {
-    /** What another member has said counts for so long; then it is asked again. */
+    /** How long the answer of another member is used before it is asked again. */
     private static final long FRESH_NS = 10_000_000_000L;
-    /** So many questions without an answer, and the next member is asked. */
+    /** After this many requests without a response, the next member is asked. */
     private static final int PATIENCE = 3;
 
     private final Replica replica;
@@ -54,8 +53,8 @@ public final class SnapshotOffers {
     }
 
     /**
-     * Offers what the member's host has begun to fetch, or the newest snapshot, if the log goes on from it; otherwise one is made, and offered when the member is named
-     * again.
+     * Offers the snapshot that the member has begun to fetch, or else the newest, if the log continues from it.
+     * Otherwise a new snapshot is taken, and offered the next time that the protocol asks.
      */
     void offer(long member, long nowNs) {
         String host = replica.hostOf(member);
@@ -123,7 +122,7 @@ public final class SnapshotOffers {
         }
     }
 
-    /** The newest one here; null if the log does not go on from it, or it is damaged. */
+    /** The newest local snapshot; null if the log does not continue from it, or it is damaged. */
     private @Nullable SnapshotRecord usable() {
         SnapshotRecord newest = replica.handle().snapshot();
         return newest == null || !isFollowedByLog(newest.index()) || snapshots.isDamaged(newest) ? null : newest;
@@ -133,13 +132,13 @@ public final class SnapshotOffers {
         return index >= raft.firstIndex() - 1;
     }
 
-    // ---- of other members -------------------------------------------------------------------------------------------
+    // ---- snapshots of other members---------------------------------------------------------------------------------
 
     private void offerOfAnother(long member, String host, long nowNs) {
         SnapshotHeld known = held;
         boolean fits = known != null && known.source() != member && isFollowedByLog(known.index());
         if (known != null && fits) {
-            snapshots.onServed(recordOf(known), nowNs); // the log behind it is kept here
+            snapshots.onServed(recordOf(known), nowNs); // keeps the log after that snapshot
             services.send(host, known);
         }
         if (!fits || nowNs - heldNs > FRESH_NS) {
@@ -166,7 +165,7 @@ public final class SnapshotOffers {
                 new SnapshotWanted(0, key.groupId(), replica.groupUid(), 0, raft.firstIndex() - 1));
     }
 
-    /** A leader asks which snapshot is here. */
+    /** The leader asks which snapshot this member has. */
     public void onWanted(SnapshotWanted wanted, String fromHost) {
         if (raft.leaderId() == 0 || replica.handle().isWitness() || !fromHost.equals(replica.hostOf(raft.leaderId()))) {
             return;
@@ -191,28 +190,28 @@ public final class SnapshotOffers {
                         newest.checksum()));
     }
 
-    /** Another member has a snapshot: it says so itself to a leader, and a leader to whom it is to help. */
-    public void onHeld(SnapshotHeld said, String fromHost, long nowNs) {
+    /** A member reports its snapshot to the leader, or the leader passes that report to a lagging member. */
+    public void onHeld(SnapshotHeld report, String fromHost, long nowNs) {
         if (raft.role() == RoleKind.LEADER) {
-            if (fromHost.equals(said.hostId()) && fromHost.equals(replica.hostOf(said.source()))) {
-                held = said;
+            if (fromHost.equals(report.hostId()) && fromHost.equals(replica.hostOf(report.source()))) {
+                held = report;
                 heldNs = nowNs;
                 unanswered = 0;
             }
         } else if (raft.leaderId() != 0
                 && fromHost.equals(replica.hostOf(raft.leaderId()))
-                && raft.lacks(said.index(), said.term())) {
+                && raft.lacks(report.index(), report.term())) {
             SnapshotOffer offer = new SnapshotOffer(
                     key.groupId(),
                     replica.groupUid(),
-                    said.source(),
+                    report.source(),
                     key.replicaId(),
                     raft.term(),
-                    said.index(),
-                    said.term(),
-                    said.length(),
-                    said.checksum());
-            services.fetch(replica, offer, said.hostId());
+                    report.index(),
+                    report.term(),
+                    report.length(),
+                    report.checksum());
+            services.fetch(replica, offer, report.hostId());
         }
     }
 

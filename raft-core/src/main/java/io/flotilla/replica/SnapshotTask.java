@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One snapshot of a replica's machine on its way to a durable file. Made by the step worker, owned by a snapshot thread from hand-over to report, and by the
- * step worker again from then on.
+ * Writes one snapshot of a state machine to a durable file. The step worker creates it, and a snapshot thread owns it
+ * while it runs.
  */
 public final class SnapshotTask {
     private final Replica replica;
@@ -19,7 +19,7 @@ public final class SnapshotTask {
     private final SnapshotSaver saver;
     /** Bytes of log that the replica had applied. */
     final long appliedBytes;
-    /** Who waits for it; of the step worker all the time. */
+    /** The requests that wait for it. Always owned by the step worker. */
     final List<SnapshotRequest> callers;
 
     private long length;
@@ -38,25 +38,24 @@ public final class SnapshotTask {
         this.callers = callers;
     }
 
-    /** Whose machine is saved. */
     public Replica replica() {
         return replica;
     }
 
-    /** What is saved. */
     public SnapshotHeader header() {
         return header;
     }
 
-    /** Name of the file. No other snapshot of this replica is of this index. */
+    /** The name of the file. A replica has at most one snapshot per index. */
     public String name() {
         return header.groupId() + "-" + replica.key().replicaId() + "-" + header.index();
     }
 
     /**
-     * Saves the machine. Blocks; runs user code.
+     * Takes the snapshot. Blocks; runs user code.
      *
-     * @param onCaptured told as soon as updates may go on beside the rest, which a machine {@code IN_MEMORY} does not allow before the end
+     * @param onCaptured called as soon as updates may continue; not called for an {@code IN_MEMORY} state machine,
+     *     which must wait for the end
      */
     public void run(Runnable onCaptured) {
         ReplicaMachine machine = replica.handle().machine();
@@ -66,7 +65,7 @@ public final class SnapshotTask {
                 onCaptured.run();
             }
             length = saver.save(name(), header, (out, files) -> machine.saveSnapshot(context, out, files));
-        } catch (Throwable e) { // whatever user code throws fails its replica, and no thread of the host
+        } catch (Throwable e) { // an exception in user code fails the replica, not the thread
             failure = e;
         }
     }
@@ -81,12 +80,11 @@ public final class SnapshotTask {
         return length;
     }
 
-    /** Checksum of the file. */
     public long checksum() {
         return saver.checksum();
     }
 
-    /** Why there is no file; null when there is one. */
+    /** Why the snapshot failed; null if it succeeded. */
     public @Nullable Throwable failure() {
         return failure;
     }

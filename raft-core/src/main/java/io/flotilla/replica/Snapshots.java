@@ -22,22 +22,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots of one replica: when the next is due, which is under way and who waits for it. Owned by the step worker.
+ * Decides when one replica takes a snapshot, and tracks it with its callers. Owned by the step worker.
  *
- * <pre>
- *   due, or asked for ──▶ room on a snapshot thread ──▶ updates held ──▶ captured ──▶ file durable ──▶ on record ──▶ the log may forget
- * </pre>
+ * <p>A snapshot that is due or requested reserves a snapshot thread, and pauses updates until the state is captured.
+ * When its file is durable and recorded in the log store, the log can be compacted.
  */
 public final class Snapshots {
     private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
 
-    /** After a snapshot that was given up; doubled each time, up to five minutes. */
+    /** The pause after a failed snapshot; doubled each time, up to five minutes. */
     private static final long RETRY_NS = 10_000_000_000L;
 
-    /** After another host has fetched a part of a snapshot, the log behind that is kept for so long. */
+    /** How long the log after a snapshot is kept once another host has fetched a chunk of it. */
     private static final long SERVING_NS = 30_000_000_000L;
 
-    /** So much log is kept in any case; behind a longer snapshot as much as that has, since a member that takes longer than the group to write as much never catches up. */
+    /**
+     * The log after a snapshot that is being fetched is kept up to this size, or that of the snapshot if it is larger.
+     * A member that falls further behind during the transfer would never catch up.
+     */
     private static final long SERVING_BYTES = 256L << 20;
 
     /** The log is compared with its share of the host's blocks each time that it has grown by this many. */
@@ -46,7 +48,10 @@ public final class Snapshots {
     private static final int MAX_DOUBLINGS = 5;
     private static final int MAX_CALLERS = 1024;
 
-    /** Replicas differ in how much log they wait for: from half of the setting to all of it, in so many steps. */
+    /**
+     * Each replica's thresholds are between half and all of the setting, in this many steps, so that snapshots spread
+     * out.
+     */
     private static final int SPREAD = 1 << 10;
 
     private static final int SPREAD_SHIFT = 40;
@@ -60,24 +65,26 @@ public final class Snapshots {
     private final long dueEntries;
     private final long dueBytes;
     private final KeptLog kept = new KeptLog();
-    /** Who waits for the next one: the one under way may lack what they have seen applied. */
+    /**
+     * The requests that wait for the next snapshot. The one in progress may lack entries that they have seen applied.
+     */
     private final List<SnapshotRequest> callers = new ArrayList<>(0);
 
     private @Nullable SnapshotTask underWay;
-    /** A thread works at it. */
+    /** Whether a snapshot thread is running the task. */
     private boolean saving;
-    /** Bytes of log that the newest holds, of those applied in this run. */
+    /** The applied bytes of log at the newest snapshot, counted since the replica started. */
     private long savedBytes;
 
-    /** The leader needs one for a member. */
+    /** Whether a lagging member needs a snapshot. */
     private boolean wanted;
-    /** The oldest that another host fetches; null for none. */
+    /** The oldest snapshot that another host is fetching; null for none. */
     private @Nullable SnapshotRecord served;
-    /** When a part was fetched last. */
+    /** When a chunk was last fetched. */
     private long servedNs;
-    /** Bytes of log that were applied when the first was. */
+    /** The applied bytes of log when the first chunk was fetched. */
     private long servedFromBytes;
-    /** The newest, if it is known to be damaged. */
+    /** The newest snapshot, if it is known to be damaged. */
     private @Nullable SnapshotRecord damaged;
 
     /** The blocks that were applied since the last snapshot began. */
@@ -105,7 +112,7 @@ public final class Snapshots {
         return SPREAD + (int) (hash >>> SPREAD_SHIFT) % SPREAD;
     }
 
-    /** {@code share} of {@code 2 * SPREAD} parts. */
+    /** Returns {@code all * share / (2 * SPREAD)}, and at least 1. */
     private static long part(long all, int share) {
         return all == Long.MAX_VALUE ? all : Math.max(1, (long) ((double) all / (2 * SPREAD) * share));
     }
@@ -165,9 +172,9 @@ public final class Snapshots {
         all.clear();
     }
 
-    // ---- one after another ------------------------------------------------------------------------------------------
+    // ---- taking snapshots - ------------------------------------------------------------------------------------------
 
-    /** So many blocks were applied. */
+    /** Counts applied blocks. */
     void onApplied(int count) {
         int before = blocks;
         blocks = (int) Math.min(Integer.MAX_VALUE, (long) blocks + count);
@@ -178,12 +185,14 @@ public final class Snapshots {
         kept.onApplied(feed.appliedIndex(), feed.appliedBytes());
     }
 
-    /** A member needs one, and the log does not go on from the newest. The one under way will do: another would take its place while it is fetched. */
+    /**
+     * A member needs a new snapshot. One that is in progress suffices: another would replace it during the transfer.
+     */
     void want() {
         wanted |= underWay == null;
     }
 
-    /** Another host fetches this one. */
+    /** Another host has fetched a chunk of this snapshot. */
     public void onServed(SnapshotRecord snapshot, long nowNs) {
         SnapshotRecord before = served;
         if (before == null || snapshot.index() < before.index()) {
@@ -193,7 +202,7 @@ public final class Snapshots {
         servedNs = nowNs;
     }
 
-    /** This one cannot be used. */
+    /** Takes a new snapshot if this damaged one is the newest. */
     public void onDamaged(SnapshotRecord snapshot) {
         if (snapshot.equals(handle.snapshot())) {
             damaged = snapshot;
@@ -227,7 +236,7 @@ public final class Snapshots {
         }
     }
 
-    /** Begins one if it is wanted and possible now. */
+    /** Begins a snapshot if one is due or requested, and a thread is free. */
     private void begin(long nowNs) {
         if (underWay != null || feed.isBusy() || (callers.isEmpty() && !isDue(nowNs))) {
             return;
@@ -279,12 +288,11 @@ public final class Snapshots {
                 && (last == null || bytes >= last.length() / 2);
     }
 
-    /** The state is captured: updates go on. */
+    /** The state is captured, so updates can continue. */
     public void onCaptured() {
         feed.hold(false);
     }
 
-    /** True while a thread works for it. */
     boolean isSaving() {
         return saving;
     }
@@ -294,7 +302,7 @@ public final class Snapshots {
         return underWay == null && served == null && (failures == 0 || nowNs - notBeforeNs >= 0) && !isDue(nowNs);
     }
 
-    /** The thread is done. @return true if there is a file to be put on record */
+    /** The task has finished. Returns whether there is a file to record. */
     public boolean onSaved(SnapshotTask task, long nowNs) {
         saving = false;
         feed.hold(false);
@@ -331,7 +339,7 @@ public final class Snapshots {
                         replica.key() + " snapshot failed: " + failure.getMessage(), failure));
     }
 
-    /** The file is on record. */
+    /** The snapshot is recorded in the log store. */
     public void onRecorded(SnapshotTask task, SnapshotRecord record) {
         underWay = null;
         failures = 0;
@@ -343,13 +351,13 @@ public final class Snapshots {
     }
 
     /**
-     * The last entry that the log may forget; 0 for none.
+     * The index up to which the log can be compacted; 0 for none.
      *
-     * @param covered up to here this replica itself needs nothing
+     * @param covered the index up to which this replica itself needs no entries
      */
     long compactionIndex(long covered, boolean snapshotsAreSent) {
         SnapshotRecord fetched = served;
-        long forgettable = kept.compactionIndex(covered, raft.matchedByAll(), snapshotsAreSent);
-        return fetched == null ? forgettable : Math.min(forgettable, fetched.index());
+        long index = kept.compactionIndex(covered, raft.matchedByAll(), snapshotsAreSent);
+        return fetched == null ? index : Math.min(index, fetched.index());
     }
 }

@@ -7,8 +7,8 @@ import io.flotilla.raft.RaftNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells other threads, through the {@link ReplicaHandle}, how a replica stands after a turn. Owned by the step worker, which keeps here what it has told:
- * most turns of idle groups change nothing, and touch no shared memory.
+ * Publishes the state of a replica to its {@link ReplicaHandle}. It remembers the last values, so that an iteration
+ * without changes touches no shared memory. Owned by the step worker.
  */
 final class StatusPublisher {
     private final Replica replica;
@@ -17,7 +17,7 @@ final class StatusPublisher {
     private final ReplicaServices services;
 
     private @Nullable Membership membership;
-    /** Index of the newest committed membership that was told; -1 before the first. */
+    /** The index of the last committed membership that was published; -1 before the first. */
     private long toldMembership = -1;
 
     private long term;
@@ -33,8 +33,7 @@ final class StatusPublisher {
         this.services = services;
     }
 
-    /** Tells what has changed. */
-    @SuppressWarnings("ReferenceEquality") // another object is another membership, and this runs in every turn
+    @SuppressWarnings("ReferenceEquality") // comparing by identity is enough, and this runs in every iteration
     void publish() {
         if (leader != raft.leaderId() || term != raft.term()) {
             leader = raft.leaderId();
@@ -68,7 +67,7 @@ final class StatusPublisher {
         }
     }
 
-    /** Tells that the replica takes no part, and knows no leader. */
+    /** Publishes that the replica is disabled and knows no leader. */
     void publishFailure(String reason) {
         if (!handle.isRemoved()) {
             handle.publishRole("failed", "failed: " + reason);

@@ -4,16 +4,16 @@ package io.flotilla.engine.snapshot;
 final class SendRate {
     private static final int PART_BYTES = 256 << 10;
     private static final int LEAST_PART_BYTES = 4 << 10;
-    /** Parts are short enough that so many can leave in a second. */
+    /** Chunks are small enough that this many can be sent in a second. */
     private static final int PARTS_PER_SECOND = 10;
 
-    /** Step workers look at what waits about as often: what is due so soon leaves at once. */
+    /** A chunk that is due this soon is sent at once, because step workers check at about this interval. */
     private static final long SLACK_NS = 20_000_000L;
 
     private static final double NS_PER_SECOND = 1e9;
 
     private final long bytesPerSecond;
-    /** When everything that was let go will have left. */
+    /** When all admitted chunks will have been sent at the configured rate. */
     private long freeAtNs;
 
     private boolean used;
@@ -22,12 +22,12 @@ final class SendRate {
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** Most bytes to be sent in one part: what else waits on a connection waits no longer than for these. */
+    /** The largest chunk. It bounds how long other frames wait on the connection. */
     int partBytes() {
         return (int) Math.max(LEAST_PART_BYTES, Math.min(PART_BYTES, bytesPerSecond / PARTS_PER_SECOND));
     }
 
-    /** Counts a part; how long it has to wait. */
+    /** Counts a chunk, and returns how long it has to wait. */
     synchronized long waitNs(int bytes, long nowNs) {
         if (bytesPerSecond == Long.MAX_VALUE) {
             return 0;

@@ -32,10 +32,10 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
 
-    /** A part that has not come by then is not waited for; the leader offers its snapshot again. */
+    /** The timeout for one chunk. After it, the transfer waits for the leader's next offer. */
     private static final long PART_TIMEOUT_NS = 10_000_000_000L;
 
-    /** What rests for so long is deleted. */
+    /** A transfer that is paused for this long is deleted. */
     private static final long REST_NS = 600_000_000_000L;
 
     private final SnapshotTransfers transfers;
@@ -61,7 +61,9 @@ public final class SnapshotFetcher {
         this.installs = installs;
     }
 
-    /** Begins to fetch, or goes on, unless that is under way, or as many are as may be: the offer comes again. */
+    /**
+     * Starts or resumes a transfer, unless it is in flight or the host is at its limit. The leader repeats its offer.
+     */
     public void begin(Replica replica, SnapshotOffer offer, String fromHost) {
         if (!replica.handle().isWitness()) {
             begin(replica, offer, fromHost, this::askForNext);
@@ -134,17 +136,17 @@ public final class SnapshotFetcher {
         });
     }
 
-    /** Completed by this worker. */
+    /** Requests a chunk. The result completes on this worker. */
     private ChunkRequest ask(Download download, long offset) {
         SnapshotOffer offer = download.offer();
-        ChunkRequest part = new ChunkRequest(
+        ChunkRequest chunk = new ChunkRequest(
                 offer.groupId(), offer.from(), offer.index(), offer.checksum(), offset, PART_TIMEOUT_NS);
-        part.start(timers.nowNs());
-        router.forward(part, download.fromHost(), download.replica.groupUid());
-        return part;
+        chunk.start(timers.nowNs());
+        router.forward(chunk, download.fromHost(), download.replica.groupUid());
+        return chunk;
     }
 
-    /** On a thread for files. */
+    /** Runs on a file I/O thread. */
     private void store(Download download, byte[] bytes) {
         IOException failure = null;
         try {
@@ -152,13 +154,13 @@ public final class SnapshotFetcher {
             download.file.add(bytes);
         } catch (IOException e) {
             failure = e;
-        } catch (RuntimeException e) { // a storage of the user's
+        } catch (RuntimeException e) { // from a user-supplied storage
             failure = new IOException(e);
         }
         inbox.post(new WorkerEvent.ChunkStored(download, failure));
     }
 
-    /** A part is on disk, or is not. */
+    /** A chunk was written, unless {@code failure} is set. */
     public void onStored(Download download, @Nullable IOException failure) {
         Replica replica = download.replica;
         if (byGroup.get(download.offer().groupId()) != download || !groups.isHere(replica)) {
@@ -166,7 +168,7 @@ public final class SnapshotFetcher {
         } else if (failure != null) {
             rest(download, true, failure.toString());
             if (failure instanceof CorruptSnapshotException) {
-                var unused = ask(download, download.offer().length()); // that host looks at its file
+                var unused = ask(download, download.offer().length()); // makes the sender verify its file
             }
         } else if (download.file.header() == null) {
             download.onProgress();
@@ -181,13 +183,13 @@ public final class SnapshotFetcher {
     private void onWhole(Download download, SnapshotHeader header) {
         Replica replica = download.replica;
         SnapshotOffer offer = download.offer();
-        String stranger = headerMismatch(replica, offer, header);
-        if (stranger != null) {
-            LOG.error("{} received a snapshot that is {}: {}", replica.key(), stranger, header);
-            rest(download, true, "the snapshot was " + stranger);
+        String mismatch = headerMismatch(replica, offer, header);
+        if (mismatch != null) {
+            LOG.error("{} received a snapshot that is {}: {}", replica.key(), mismatch, header);
+            rest(download, true, "the snapshot was " + mismatch);
             transfers.run(download.file::discard);
         } else if (replica.failure() != null || !replica.raft().lacks(header.index(), header.term())) {
-            // While it came, the log got there by itself, and others may count on that.
+            // The log caught up during the transfer, and the leader may count on those entries.
             forget(download);
         } else {
             byGroup.remove(offer.groupId());
@@ -216,19 +218,19 @@ public final class SnapshotFetcher {
         return header.index() != offer.index() || header.term() != offer.indexTerm() ? "not the one offered" : null;
     }
 
-    private void rest(Download download, boolean spoiled, String why) {
+    private void rest(Download download, boolean damaged, String why) {
         if (byGroup.get(download.offer().groupId()) != download) {
             return;
         }
         Replica replica = download.replica;
-        download.pause(spoiled, timers.nowNs());
+        download.pause(damaged, timers.nowNs());
         transfers.taken().give(slotOf(replica));
         replica.overrideStatus("needs a snapshot; retrying the transfer: " + why);
         replica.handle().publishSnapshotFailure("the snapshot cannot be fetched: " + why);
         LOG.warn("{} snapshot transfer failed and will be retried: {}", replica.key(), why);
     }
 
-    /** Lets go of what nobody goes on with. */
+    /** Deletes the paused transfers that are too old or no longer needed. */
     public void runHousekeeping() {
         for (Download download : new ArrayList<>(byGroup.values())) {
             if (!download.isInFlight() && (download.pausedForNs(timers.nowNs()) > REST_NS || !isNeeded(download))) {
@@ -258,7 +260,7 @@ public final class SnapshotFetcher {
         });
     }
 
-    /** No turn will come any more: what has come is deleted at the next start. */
+    /** The worker has stopped. Partial files are deleted at the next start. */
     public void end() {
         byGroup.clear();
     }

@@ -59,7 +59,7 @@ public final class SnapshotScheduler {
         this.counters = counters;
     }
 
-    /** Takes a thread for the replica; false if none is free, and then the replica acts again when one may be. */
+    /** Reserves a thread for the replica. If none is free, returns false, and the replica is processed again later. */
     public boolean takeThread(Replica replica) {
         if (saveThreads.take()) {
             replica.setListed(WorkList.SNAPSHOT, false);
@@ -75,13 +75,13 @@ public final class SnapshotScheduler {
         saveThreads.run(new SnapshotWork(task, saveThreads, inbox));
     }
 
-    /** The state is captured: updates go on beside the rest. */
+    /** The state is captured, so updates can continue. */
     public void onCaptured(SnapshotTask task) {
         task.replica().snapshots().onCaptured();
         groups.touchIfHere(task.replica());
     }
 
-    /** A thread is done with a save. */
+    /** A snapshot task has finished. */
     public void onSaved(SnapshotWork work, long nowNs) {
         SnapshotTask task = work.task();
         Replica replica = task.replica();
@@ -114,12 +114,12 @@ public final class SnapshotScheduler {
         LOG.debug("{} took a snapshot: {}", replica.key(), record);
         groups.touchIfHere(replica);
         if (groups.isHere(replica) && replica.raft().role() == RoleKind.LEADER) {
-            groups.input(replica, new LocalInput.MatchDue()); // members forget as much as they can
+            groups.input(replica, new LocalInput.MatchDue()); // lets the members compact their logs
         }
         end(work, before == null || before.name().equals(record.name()) ? null : before.name());
     }
 
-    /** The save is over, but for a file that nobody needs any more. */
+    /** Releases the task's thread, after deleting {@code obsolete} unless that is null. */
     private void end(SnapshotWork work, @Nullable String obsolete) {
         if (obsolete == null) {
             work.releaseThread();
@@ -156,7 +156,9 @@ public final class SnapshotScheduler {
         });
     }
 
-    /** A thread may be free: the first that waits and has nothing else under way tries to take it; others try again by themselves. */
+    /**
+     * A thread may be free, so the first idle replica in the queue tries again. Busy ones retry when their task ends.
+     */
     public void onRoom() {
         deleteNext();
         for (Replica replica = waiting.poll(); replica != null; replica = waiting.poll()) {
@@ -170,7 +172,6 @@ public final class SnapshotScheduler {
         }
     }
 
-    /** Tells how many wait. */
     public void reportGauges(Gauges load) {
         load.add("snapshots_waiting", waiting.size());
     }

@@ -27,10 +27,10 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
 
-    /** So long a transfer may rest, and go on with the same file. */
+    /** How long a paused transfer keeps its file open. */
     private static final long REST_NS = 60_000_000_000L;
 
-    /** Who has everything is given so long to take it over, and others are sent theirs. */
+    /** After its last chunk, a receiver has this long to install the snapshot before it is offered another. */
     private static final long INSTALL_NS = 5_000_000_000L;
 
     private static final class Upload {
@@ -39,7 +39,7 @@ public final class SnapshotSender {
         final SnapshotRecord record;
         final OutgoingSnapshot file;
         long usedNs;
-        /** The last part has left, at {@link #usedNs}. */
+        /** The last chunk was sent, at {@link #usedNs}. */
         boolean ended;
 
         Upload(Replica replica, String toHost, SnapshotRecord record, OutgoingSnapshot file) {
@@ -58,8 +58,8 @@ public final class SnapshotSender {
         }
     }
 
-    /** A part that leaves later, so that the host keeps to its rate. */
-    private record Waiting(Upload upload, SnapshotChunk part, long untilNs) {}
+    /** A chunk that is delayed by the rate limit. */
+    private record Waiting(Upload upload, SnapshotChunk chunk, long untilNs) {}
 
     private final SnapshotTransfers transfers;
     private final Inbox inbox;
@@ -75,7 +75,7 @@ public final class SnapshotSender {
         this.groups = groups;
     }
 
-    /** True if that host has just got everything, and is given time to take it over. */
+    /** Whether that host has just received the last chunk, and is given time to install the snapshot. */
     public boolean isInstallingSnapshot(Replica replica, String toHost) {
         for (Upload upload : uploads) {
             if (upload.isFor(replica, toHost) && upload.ended && timers.nowNs() - upload.usedNs < INSTALL_NS) {
@@ -85,12 +85,15 @@ public final class SnapshotSender {
         return false;
     }
 
-    /** True if a snapshot may be offered to that host now, or go on; if not, it has a place in line while it is asked for again. */
+    /**
+     * Whether a transfer to that host may start or continue. If not, it keeps its place in the queue while it keeps
+     * asking.
+     */
     public boolean mayOffer(Replica replica, String toHost) {
         return transfers.sent().take(slotOf(replica, toHost), timers.nowNs());
     }
 
-    /** What that host has begun to fetch; null for nothing. */
+    /** The snapshot that the host has begun to fetch; null for none. */
     public @Nullable SnapshotRecord begun(Replica replica, String toHost) {
         for (Upload upload : uploads) {
             if (upload.isFor(replica, toHost)) {
@@ -100,43 +103,43 @@ public final class SnapshotSender {
         return null;
     }
 
-    /** Another host wants a part. */
-    public void accept(SnapshotChunk part, String toHost, Replica replica) {
-        Upload upload = find(part, toHost, replica);
-        if (upload == null || part.offset() < 0) {
-            refuse(part, toHost, replica.key() + " is not currently offering this snapshot");
-        } else if (part.offset() >= upload.record.length()) {
-            transfers.run(() -> examine(upload, part));
+    /** Serves the request for a chunk. */
+    public void accept(SnapshotChunk chunk, String toHost, Replica replica) {
+        Upload upload = find(chunk, toHost, replica);
+        if (upload == null || chunk.offset() < 0) {
+            refuse(chunk, toHost, replica.key() + " is not currently offering this snapshot");
+        } else if (chunk.offset() >= upload.record.length()) {
+            transfers.run(() -> examine(upload, chunk));
         } else if (!mayOffer(replica, toHost)) {
-            refuse(part, toHost, "the host has reached its limit of concurrent snapshot transfers; try again");
+            refuse(chunk, toHost, "the host has reached its limit of concurrent snapshot transfers; try again");
         } else {
             upload.usedNs = timers.nowNs();
             replica.snapshots().onServed(upload.record, timers.nowNs());
-            upload.ended = part.offset() + length(upload, part) == upload.record.length();
+            upload.ended = chunk.offset() + length(upload, chunk) == upload.record.length();
             if (upload.ended) {
                 transfers.sent().give(upload.slot());
             }
-            long waitNs = transfers.rate().waitNs(length(upload, part), timers.nowNs());
+            long waitNs = transfers.rate().waitNs(length(upload, chunk), timers.nowNs());
             if (waitNs == 0) {
-                transfers.run(() -> send(upload, part));
+                transfers.run(() -> send(upload, chunk));
             } else {
-                waiting.add(new Waiting(upload, part, timers.nowNs() + waitNs));
+                waiting.add(new Waiting(upload, chunk, timers.nowNs() + waitNs));
             }
         }
     }
 
-    private @Nullable Upload find(SnapshotChunk part, String toHost, Replica replica) {
+    private @Nullable Upload find(SnapshotChunk chunk, String toHost, Replica replica) {
         Upload known = null;
         for (Upload upload : uploads) {
             known = upload.isFor(replica, toHost) ? upload : known;
         }
-        if (known != null && isWanted(known.record, part)) {
+        if (known != null && isWanted(known.record, chunk)) {
             return known;
         }
         SnapshotRecord newest = replica.handle().snapshot();
         if (newest == null
-                || part.source() != replica.key().replicaId()
-                || !isWanted(newest, part)
+                || chunk.source() != replica.key().replicaId()
+                || !isWanted(newest, chunk)
                 || !isMember(replica, toHost)) {
             return null;
         }
@@ -154,34 +157,37 @@ public final class SnapshotSender {
                 .anyMatch(member -> member.hostId().equals(host));
     }
 
-    private static boolean isWanted(SnapshotRecord record, SnapshotChunk part) {
-        return record.index() == part.index() && record.checksum() == part.checksum();
+    private static boolean isWanted(SnapshotRecord record, SnapshotChunk chunk) {
+        return record.index() == chunk.index() && record.checksum() == chunk.checksum();
     }
 
-    private int length(Upload upload, SnapshotChunk part) {
-        return (int) Math.min(transfers.rate().partBytes(), upload.record.length() - part.offset());
+    private int length(Upload upload, SnapshotChunk chunk) {
+        return (int) Math.min(transfers.rate().partBytes(), upload.record.length() - chunk.offset());
     }
 
-    /** On a thread for files. */
-    private void send(Upload upload, SnapshotChunk part) {
+    /** Runs on a file I/O thread. */
+    private void send(Upload upload, SnapshotChunk chunk) {
         try {
-            byte[] bytes = upload.file.read(part.offset(), length(upload, part));
+            byte[] bytes = upload.file.read(chunk.offset(), length(upload, chunk));
             inbox.post(
-                    new WorkerEvent.Response(upload.toHost, new HostResponse.SnapshotChunkOk(part.requestId(), bytes)));
+                    new WorkerEvent.Response(upload.toHost, new HostResponse.SnapshotChunkOk(chunk.requestId(), bytes)));
         } catch (IOException | RuntimeException e) {
             onDamaged(upload, e);
-            refuse(part, upload.toHost, upload.replica.key() + " cannot read its snapshot: " + e);
+            refuse(chunk, upload.toHost, upload.replica.key() + " cannot read its snapshot: " + e);
         }
     }
 
-    /** It came damaged, although frames are checked: the file here is looked at, which the next start may need as well. */
-    private void examine(Upload upload, SnapshotChunk part) {
+    /**
+     * The receiver found the snapshot damaged, although frames have checksums. Verifies the local file, which a
+     * restart may need.
+     */
+    private void examine(Upload upload, SnapshotChunk chunk) {
         try {
             upload.file.verify(upload.record.checksum());
         } catch (IOException | RuntimeException e) {
             onDamaged(upload, e);
         }
-        refuse(part, upload.toHost, "the sender has rechecked its snapshot file");
+        refuse(chunk, upload.toHost, "the sender has rechecked its snapshot file");
     }
 
     private void onDamaged(Upload upload, Exception cause) {
@@ -189,12 +195,12 @@ public final class SnapshotSender {
         inbox.post(new WorkerEvent.Damaged(upload.replica, upload.record));
     }
 
-    private void refuse(SnapshotChunk part, String toHost, String words) {
-        FlotillaException cause = new FlotillaException.Unavailable(Outcome.NOT_APPLIED, words, null);
-        inbox.post(new WorkerEvent.Response(toHost, ForwardedFailure.toResponse(part.requestId(), cause)));
+    private void refuse(SnapshotChunk chunk, String toHost, String text) {
+        FlotillaException cause = new FlotillaException.Unavailable(Outcome.NOT_APPLIED, text, null);
+        inbox.post(new WorkerEvent.Response(toHost, ForwardedFailure.toResponse(chunk.requestId(), cause)));
     }
 
-    /** A file cannot be used: nobody goes on with it. */
+    /** Ends all transfers of a damaged snapshot. */
     public void onDamaged(Replica replica, SnapshotRecord record) {
         for (Upload upload : new ArrayList<>(uploads)) {
             if (upload.replica == replica && upload.record.equals(record)) {
@@ -205,23 +211,23 @@ public final class SnapshotSender {
         groups.touchIfHere(replica);
     }
 
-    /** True if parts wait until they may leave. */
+    /** Whether chunks are delayed by the rate limit. */
     public boolean anyWaiting() {
         return !waiting.isEmpty();
     }
 
-    /** Sends what may leave now. */
+    /** Sends the delayed chunks that are due. */
     public void sendDue() {
         waiting.removeIf(next -> {
             boolean due = next.untilNs - timers.nowNs() <= 0;
             if (due) {
-                transfers.run(() -> send(next.upload, next.part));
+                transfers.run(() -> send(next.upload, next.chunk));
             }
             return due;
         });
     }
 
-    /** Lets go of files that nobody fetches any more. */
+    /** Closes the files of transfers that have timed out, or whose replica has stopped. */
     public void runHousekeeping() {
         for (Upload upload : new ArrayList<>(uploads)) {
             if (timers.nowNs() - upload.usedNs > REST_NS || !groups.isHere(upload.replica)) {
@@ -236,7 +242,7 @@ public final class SnapshotSender {
         transfers.run(upload.file::close);
     }
 
-    /** No turn will come any more. */
+    /** The worker has stopped. */
     public void end() {
         uploads.forEach(upload -> upload.file.close());
         uploads.clear();

@@ -13,7 +13,7 @@ import java.util.List;
  * write and restore snapshots. Thread safe.
  */
 public final class SnapshotTransfers {
-    /** A state machine may take its time to recover. */
+    /** Restoring a large state machine can take long. */
     private static final long STUCK_NS = 600_000_000_000L;
 
     private final SnapshotStorage storage;
@@ -28,7 +28,7 @@ public final class SnapshotTransfers {
         this.sent = new TransferSlots(limits.sent());
         this.taken = new TransferSlots(limits.taken());
         this.rate = new SendRate(limits.bytesPerSecond());
-        // One more than can be busy with reading what has just come: parts are sent meanwhile.
+        // One more thread than can be busy verifying received files, so that chunks are still sent.
         this.files = new ApplyPool("transfer", limits.taken() + 1, STUCK_NS, clock);
         this.recoveries = new ApplyPool("recovery", limits.taken(), STUCK_NS, clock);
     }
@@ -49,7 +49,7 @@ public final class SnapshotTransfers {
         return rate;
     }
 
-    /** Reads or writes a file, which takes no longer than a part or one look at the whole. Not run when the host closes. */
+    /** Queues file I/O for one chunk, or the verification of one file. It does not run if the host is closing. */
     void run(Runnable work) {
         var unused = files.offer(work);
     }
@@ -64,13 +64,13 @@ public final class SnapshotTransfers {
         recoveries.start(by, listener);
     }
 
-    /** Looks for work that does not return. */
+    /** Looks for tasks that hang. */
     public void watch(long nowNs) {
         files.watch(nowNs);
         recoveries.watch(nowNs);
     }
 
-    /** What hangs, in words. */
+    /** Describes each task that hangs. */
     public List<String> stuck() {
         List<String> words = files.stuck();
         words.addAll(recoveries.stuck());

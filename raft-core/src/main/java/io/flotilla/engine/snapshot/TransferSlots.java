@@ -9,24 +9,24 @@ import java.util.Map;
  * {@code take}; one that has not for 15 s can be evicted. Thread safe.
  */
 final class TransferSlots {
-    /** Longer than a part of a snapshot may take. */
+    /** Longer than the timeout for one chunk. */
     private static final long PATIENCE_NS = 15_000_000_000L;
 
     private final int count;
-    /** When each has asked last, in the order in which they came. */
+    /** The time of each transfer's last call, in order of arrival. */
     private final Map<String, Long> line = new LinkedHashMap<>();
 
     TransferSlots(int count) {
         this.count = count;
     }
 
-    /** True if {@code who} may begin, or go on. */
-    synchronized boolean take(String who, long nowNs) {
-        line.put(who, nowNs); // which leaves it where it is
+    /** Whether that transfer may start or continue. */
+    synchronized boolean take(String transfer, long nowNs) {
+        line.put(transfer, nowNs); // keeps its position
         int place = 0;
         for (Iterator<Map.Entry<String, Long>> all = line.entrySet().iterator(); place < count && all.hasNext(); ) {
             Map.Entry<String, Long> next = all.next();
-            if (next.getKey().equals(who)) {
+            if (next.getKey().equals(transfer)) {
                 return true;
             }
             if (nowNs - next.getValue() > PATIENCE_NS) {
@@ -38,8 +38,8 @@ final class TransferSlots {
         return false;
     }
 
-    /** {@code who} is done, or has given up. */
-    synchronized void give(String who) {
-        line.remove(who);
+    /** The transfer has finished or was abandoned. */
+    synchronized void give(String transfer) {
+        line.remove(transfer);
     }
 }
