@@ -120,8 +120,8 @@ public final class Engine {
         this.workers = new StepWorkers(transport);
         boolean hasJoined = HostIdentity.hasJoined(store.records());
         this.identity = HostIdentity.establish(store, config.directory(), config.deployment(), config.hostId(), random);
-        identity.noteAddress(store, config.listenAddress());
-        this.incarnations = HostIdentity.readPins(store.records(), identity);
+        identity.recordAddress(store, config.listenAddress());
+        this.incarnations = HostIdentity.readIncarnations(store.records(), identity);
         this.joinRecord = new JoinRecord(identity, workers, hasJoined, Objects.equals(config.joining(), true));
         long processIncarnation = random.nextLong();
         this.rollbackDetector = new RollbackDetector(

@@ -29,7 +29,7 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
             parts.saves.onSaved(saved.work(), parts.timers.protocolNowNs());
             parts.lifecycle.finishStops();
         } else if (event instanceof WorkerEvent.SnapshotThreadFreed) {
-            parts.saves.onRoom();
+            parts.saves.onThreadFreed();
         } else if (event instanceof WorkerEvent.Range range) {
             parts.groups.onRange(range);
         } else if (event instanceof WorkerEvent.SendHostMessage tell) {
@@ -51,7 +51,7 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
 
     private void onDurable(WriteTask task) {
         parts.writes.onDurable(parts.timers.protocolNowNs());
-        parts.context.storeStall().heard(parts.number);
+        parts.context.storeStall().onProgress(parts.number);
         List<LogWrite> durable = task.batch.writes();
         for (int i = 0; i < durable.size(); i++) {
             LogWrite write = durable.get(i);

@@ -30,9 +30,9 @@ record PeerRecords(
 
     /** Persists a peer's store incarnation. The peer is notified once that is durable. */
     private void pin(String hostId, long incarnation) {
-        if (incarnations.begin(hostId, incarnation)) {
+        if (incarnations.beginPin(hostId, incarnation)) {
             save(RecordKeys.pinKey(hostId), new StoredRecord.PinRecord(hostId, incarnation), () -> {
-                incarnations.durable(hostId, incarnation);
+                incarnations.onPinDurable(hostId, incarnation);
                 workers.get(0).post(new WorkerEvent.Connected(hostId));
             });
         }
@@ -41,9 +41,9 @@ record PeerRecords(
     /** A peer has persisted this host's store incarnation. Replicas that wait for that start once it is recorded here. */
     void onPinnedBy(String hostId, long incarnation) {
         incarnations.onKnownBy(hostId, incarnation);
-        if (incarnations.wasPinnedBy(hostId, incarnation)) {
+        if (incarnations.isNewlyPinnedBy(hostId, incarnation)) {
             save(RecordKeys.pinnedByKey(hostId), new StoredRecord.PinnedByRecord(hostId, incarnation), () -> {
-                incarnations.pinnedByDurable(hostId, incarnation);
+                incarnations.onPinnedByDurable(hostId, incarnation);
                 rollbackDetector.checkForSplitBrain();
                 workers.postToAll(new WorkerEvent.PinsChanged());
             });

@@ -39,7 +39,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
             peers.repeatAnnouncements();
         }
         parts.memberStarts.runHousekeeping();
-        parts.saves.onRoom();
+        parts.saves.onThreadFreed();
         parts.snapshotSender.runHousekeeping();
         parts.drainer.repeat();
         parts.compaction.syncNext();
@@ -81,7 +81,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
         long nowNs = parts.timers.protocolNowNs();
         return parts.context
                 .storeStall()
-                .note(parts.number, Math.max(parts.writes.silentNs(nowNs), parts.readStall.stalledNs(nowNs)));
+                .record(parts.number, Math.max(parts.writes.stallNs(nowNs), parts.readStall.stalledNs(nowNs)));
     }
 
     @Override

@@ -137,7 +137,7 @@ final class RollbackDetector implements LogWriter.Companion {
 
     /** The persisted position of this host's store. */
     StorePoint position() {
-        return history.now();
+        return history.position();
     }
 
     /** The last position seen of a peer's store. */
@@ -170,7 +170,7 @@ final class RollbackDetector implements LogWriter.Companion {
         if (why != null) {
             throw new HandshakeRefusedException(Reason.STORE_INCARNATION, why);
         }
-        if (!history.now().isKnown()) {
+        if (!history.position().isKnown()) {
             throw new HandshakeRefusedException(Reason.LIMITS, diskFullMessage());
         }
         StorePoint before = seen.seen(remote.hostId());
@@ -191,7 +191,7 @@ final class RollbackDetector implements LogWriter.Companion {
 
     /** Sends this host's store position over a new connection. */
     void onConnected(String otherHostId) {
-        workers.get(0).post(new WorkerEvent.SendHostMessage(otherHostId, new HostMessage.StoreAt(history.now())));
+        workers.get(0).post(new WorkerEvent.SendHostMessage(otherHostId, new HostMessage.StoreAt(history.position())));
     }
 
     /**
@@ -199,7 +199,7 @@ final class RollbackDetector implements LogWriter.Companion {
      * has it.
      */
     void sendStorePosition(Outbound outbound) {
-        HostMessage.StoreAt now = new HostMessage.StoreAt(history.now());
+        HostMessage.StoreAt now = new HostMessage.StoreAt(history.position());
         new TreeMap<>(transport.connections()).forEach((other, connection) -> {
             if (connection.connected()) {
                 outbound.send(other, now);

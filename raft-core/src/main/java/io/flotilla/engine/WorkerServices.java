@@ -129,7 +129,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public boolean tryReserveSnapshotThread(Replica replica) {
-        return saves.takeThread(replica);
+        return saves.tryReserveThread(replica);
     }
 
     @Override

@@ -76,7 +76,7 @@ public final class OfflineImport {
         WriteBatch batch = new WriteBatch();
         batch.writes().add(imported.firstWrite());
         StoredHost.put(batch, RecordKeys.groupKey(groupId), imported.group());
-        PeerIncarnations peers = HostIdentity.readPins(host.records, host.identity());
+        PeerIncarnations peers = HostIdentity.readIncarnations(host.records, host.identity());
         RecordWrite bound = peers.initialStores().bind(imported.group(), peers.stores());
         if (bound != null) {
             batch.records().add(bound);

@@ -42,7 +42,7 @@ final class ApplyFeed {
 
     private boolean busy;
     /** While set, only lookups run: nothing is applied or synced. */
-    private boolean held;
+    private boolean paused;
 
     private boolean reading;
     private boolean syncWanted;
@@ -93,8 +93,8 @@ final class ApplyFeed {
      * Pauses or resumes updates, so that a snapshot can capture the state. Lookups continue. Pause only while no task
      * runs.
      */
-    void hold(boolean value) {
-        held = value;
+    void setPaused(boolean value) {
+        paused = value;
     }
 
     long syncedIndex() {
@@ -114,8 +114,8 @@ final class ApplyFeed {
 
     /** Submits the next task, unless one is in flight or there is no work. Returns whether it did. */
     boolean feed(long wanted) {
-        long applyTo = held ? applied : wanted;
-        boolean syncs = syncWanted && !held;
+        long applyTo = paused ? applied : wanted;
+        boolean syncs = syncWanted && !paused;
         if (busy || (applyTo <= applied && !syncs && lookups.isEmpty())) {
             return false;
         }

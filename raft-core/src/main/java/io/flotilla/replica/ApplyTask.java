@@ -123,8 +123,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
         if (batch == null) {
             return;
         }
-        if (completions.isElsewhere()) {
-            completeElsewhere(() -> batch.complete(index, value, data));
+        if (completions.hasExecutor()) {
+            deferCompletion(() -> batch.complete(index, value, data));
         } else {
             batch.complete(index, value, data);
         }
@@ -146,7 +146,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         ProposalBatch batch = batchOf(index);
         if (batch != null) {
             Proposal proposal = batch.proposal((int) (index - batch.firstIndex()));
-            completeElsewhere(
+            deferCompletion(
                     cause == null ? () -> proposal.answer(first) : () -> proposal.completeExceptionally(cause));
         }
     }
@@ -158,7 +158,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         return batchAt < batches.size() && batches.get(batchAt).firstIndex() <= index ? batches.get(batchAt) : null;
     }
 
-    private void completeElsewhere(Runnable completing) {
+    private void deferCompletion(Runnable completing) {
         if (completed.isEmpty()) {
             completed = new ArrayList<>();
         }
@@ -170,7 +170,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
             List<Runnable> all = completed;
             completed = List.of();
             Runnable completing = () -> all.forEach(Runnable::run);
-            if (!completions.handOver(completing)) {
+            if (!completions.trySubmit(completing)) {
                 completing.run();
             }
         }

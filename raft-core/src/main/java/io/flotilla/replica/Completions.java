@@ -15,12 +15,12 @@ public final class Completions {
         this.executor = executor;
     }
 
-    boolean isElsewhere() {
+    boolean hasExecutor() {
         return executor != null;
     }
 
     /** Submits {@code completing} to the executor; false if there is none, or it throws. */
-    public boolean handOver(Runnable completing) {
+    public boolean trySubmit(Runnable completing) {
         if (executor == null) {
             return false;
         }

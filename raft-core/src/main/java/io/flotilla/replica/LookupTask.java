@@ -56,18 +56,18 @@ public final class LookupTask implements GroupWork {
         } catch (Throwable e) { // an exception in user code fails the read, not the thread
             failure = handle.lookupFailure(e);
         }
-        if (!completions.isElsewhere()) {
-            settle(read, answer, failure);
+        if (!completions.hasExecutor()) {
+            complete(read, answer, failure);
             return;
         }
         Object found = answer;
         FlotillaException cause = failure;
-        if (!completions.handOver(() -> settle(read, found, cause))) {
-            settle(read, found, cause);
+        if (!completions.trySubmit(() -> complete(read, found, cause))) {
+            complete(read, found, cause);
         }
     }
 
-    private static void settle(ReadRequest read, @Nullable Object answer, @Nullable FlotillaException failure) {
+    private static void complete(ReadRequest read, @Nullable Object answer, @Nullable FlotillaException failure) {
         if (failure != null) {
             read.completeExceptionally(failure);
         } else {

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  */
 final class MemberHosts {
     /** The most non-members that are remembered. They are replicas that joined while this one was down. */
-    private static final int MAX_STRANGERS = 16;
+    private static final int MAX_NON_MEMBERS = 16;
 
     private static final SharedValues<List<Membership>, MemberHosts> SHARED = new SharedValues<>(MemberHosts::create);
 
@@ -66,7 +66,7 @@ final class MemberHosts {
 
     /** Returns a copy with one more non-member. */
     MemberHosts with(long replicaId, String hostId) {
-        int count = ids.length - members == MAX_STRANGERS ? members : ids.length;
+        int count = ids.length - members == MAX_NON_MEMBERS ? members : ids.length;
         long[] moreIds = Arrays.copyOf(ids, count + 1);
         String[] moreHosts = Arrays.copyOf(hosts, count + 1);
         moreIds[count] = replicaId;
@@ -87,7 +87,7 @@ final class MemberHosts {
     }
 
     /** Returns a copy with those non-members of {@code before} that are still not members. */
-    MemberHosts knowing(MemberHosts before) {
+    MemberHosts withNonMembersOf(MemberHosts before) {
         MemberHosts all = this;
         for (int i = before.members; i < before.ids.length; i++) {
             if (all.hostOf(before.ids[i]).isEmpty()) {

@@ -33,7 +33,7 @@ final class PendingReads {
         }
     }
 
-    private ArrayList<ReadRequest> fresh = new ArrayList<>(0);
+    private ArrayList<ReadRequest> unissued = new ArrayList<>(0);
     private final ArrayDeque<Batch> issued = new ArrayDeque<>(2);
     private long lastReadId;
     private int count;
@@ -45,16 +45,16 @@ final class PendingReads {
 
     void add(ReadRequest read) {
         count++;
-        fresh.add(read);
+        unissued.add(read);
     }
 
-    boolean hasFresh() {
-        return !fresh.isEmpty();
+    boolean hasUnissued() {
+        return !unissued.isEmpty();
     }
 
     /** The number of reads without a read id. */
-    int freshCount() {
-        return fresh.size();
+    int unissuedCount() {
+        return unissued.size();
     }
 
     int count() {
@@ -62,13 +62,13 @@ final class PendingReads {
     }
 
     boolean isEmpty() {
-        return fresh.isEmpty() && issued.isEmpty();
+        return unissued.isEmpty() && issued.isEmpty();
     }
 
     /** Forms a batch of the new reads, and returns its read id. */
     long issue(long nowNs) {
-        Batch batch = new Batch(++lastReadId, fresh, nowNs);
-        fresh = new ArrayList<>(Math.min(fresh.size(), 64));
+        Batch batch = new Batch(++lastReadId, unissued, nowNs);
+        unissued = new ArrayList<>(Math.min(unissued.size(), 64));
         issued.addLast(batch);
         return batch.lastId;
     }
@@ -137,7 +137,7 @@ final class PendingReads {
 
     /** {@code Long.MAX_VALUE} if no read waits. */
     long nextDeadlineNs() {
-        long next = earliestDeadlineNs(fresh);
+        long next = earliestDeadlineNs(unissued);
         for (Batch batch : issued) {
             next = Math.min(next, earliestDeadlineNs(batch.reads));
         }
@@ -155,7 +155,7 @@ final class PendingReads {
 
     /** Moves the reads whose deadline has passed to {@code into}. */
     void expire(long nowNs, List<ReadRequest> into) {
-        expire(fresh, nowNs, into);
+        expire(unissued, nowNs, into);
         for (Iterator<Batch> all = issued.iterator(); all.hasNext(); ) {
             Batch batch = all.next();
             expire(batch.reads, nowNs, into);
@@ -166,11 +166,11 @@ final class PendingReads {
     }
 
     List<ReadRequest> takeAll() {
-        List<ReadRequest> all = new ArrayList<>(fresh);
+        List<ReadRequest> all = new ArrayList<>(unissued);
         for (Batch batch : issued) {
             all.addAll(batch.reads);
         }
-        fresh.clear();
+        unissued.clear();
         issued.clear();
         count = 0;
         return all;

@@ -215,9 +215,9 @@ final class PendingRequests {
 
     /** Submits the queued reads under one read id, and the proposals in blocks. Returns false if there were none. */
     boolean submit(long nowNs) {
-        boolean any = reads.hasFresh() || !proposals.waiting().isEmpty();
-        if (reads.hasFresh()) {
-            int callers = reads.freshCount();
+        boolean any = reads.hasUnissued() || !proposals.waiting().isEmpty();
+        if (reads.hasUnissued()) {
+            int callers = reads.unissuedCount();
             raft.step(new LocalInput.Read(reads.issue(nowNs), callers), nowNs);
         }
         if (!proposals.waiting().isEmpty()) {

@@ -107,7 +107,7 @@ public final class Replica extends Scheduled {
     public void enterInstallingState(String why) {
         installing = true;
         statusOverride = why;
-        feed.hold(true);
+        feed.setPaused(true);
     }
 
     public boolean isInstalling() {
@@ -288,7 +288,7 @@ public final class Replica extends Scheduled {
             onLeadership(raft.isTransferring() || (update.transfer != null && update.transfer.success()));
         }
         if (update.memberships != null) {
-            hosts = MemberHosts.of(update.memberships).knowing(hosts);
+            hosts = MemberHosts.of(update.memberships).withNonMembersOf(hosts);
             services.recordMemberships(key.groupId(), groupUid, update.memberships);
         }
         for (int i = 0; i < update.messages.size(); i++) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaHandle {
     /** The index of the entry with the initial membership. */
-    private static final long FOUNDING_INDEX = 1;
+    private static final long BOOTSTRAP_INDEX = 1;
 
     private final GroupConfig config;
     private final long groupUid;
@@ -84,7 +84,7 @@ public final class ReplicaHandle {
         this.memory = memory;
         this.limit = new ProposalLimit(config.maxUncommittedBytes(), memory);
         LeaderInfo nobody = new LeaderInfo(config.groupId(), 0, "", 0);
-        this.status = new ReplicaStatus(membership, FOUNDING_INDEX, nobody, "waiting", "starting");
+        this.status = new ReplicaStatus(membership, BOOTSTRAP_INDEX, nobody, "waiting", "starting");
     }
 
     public ReplicaKey key() {

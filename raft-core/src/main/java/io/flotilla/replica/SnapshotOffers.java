@@ -31,7 +31,7 @@ public final class SnapshotOffers {
     /** How long the answer of another member is used before it is asked again. */
     private static final long FRESH_NS = 10_000_000_000L;
     /** After this many requests without a response, the next member is asked. */
-    private static final int PATIENCE = 3;
+    private static final int MAX_UNANSWERED = 3;
 
     private final Replica replica;
     private final ReplicaKey key;
@@ -66,13 +66,13 @@ public final class SnapshotOffers {
             return;
         }
         if (!services.mayOfferSnapshot(replica, host)) {
-            offerOfAnother(member, host, nowNs);
+            offerPeerSnapshot(member, host, nowNs);
             return;
         }
         SnapshotRecord begun = services.begunSnapshot(replica, host);
         SnapshotRecord offered = begun != null && isFollowedByLog(begun.index()) ? begun : usable();
         if (offered == null) {
-            snapshots.want();
+            snapshots.requestForMember();
             return;
         }
         replica.handle().publishSnapshotFailure(null); // an earlier failure does not hold up this member
@@ -134,7 +134,7 @@ public final class SnapshotOffers {
 
     // ---- snapshots of other members---------------------------------------------------------------------------------
 
-    private void offerOfAnother(long member, String host, long nowNs) {
+    private void offerPeerSnapshot(long member, String host, long nowNs) {
         SnapshotHeld known = held;
         boolean fits = known != null && known.source() != member && isFollowedByLog(known.index());
         if (known != null && fits) {
@@ -142,11 +142,11 @@ public final class SnapshotOffers {
             services.send(host, known);
         }
         if (!fits || nowNs - heldNs > FRESH_NS) {
-            ask(member);
+            queryPeer(member);
         }
     }
 
-    private void ask(long member) {
+    private void queryPeer(long member) {
         List<Long> others = new ArrayList<>();
         raft.matched().forEach((id, index) -> {
             if (id != member && !raft.membership().isWitness(id) && id != key.replicaId() && isFollowedByLog(index)) {
@@ -156,7 +156,7 @@ public final class SnapshotOffers {
         if (others.isEmpty()) {
             return;
         }
-        if (++unanswered > PATIENCE) {
+        if (++unanswered > MAX_UNANSWERED) {
             unanswered = 0;
             turn++;
         }
@@ -172,7 +172,7 @@ public final class SnapshotOffers {
         }
         SnapshotRecord newest = usable();
         if (newest == null || newest.index() < wanted.index()) {
-            snapshots.want();
+            snapshots.requestForMember();
             return;
         }
         services.send(

@@ -64,13 +64,13 @@ public final class Snapshots {
     private final boolean automatic;
     private final long dueEntries;
     private final long dueBytes;
-    private final KeptLog kept = new KeptLog();
+    private final RetainedLog retained = new RetainedLog();
     /**
      * The requests that wait for the next snapshot. The one in progress may lack entries that they have seen applied.
      */
     private final List<SnapshotRequest> callers = new ArrayList<>(0);
 
-    private @Nullable SnapshotTask underWay;
+    private @Nullable SnapshotTask inProgress;
     /** Whether a snapshot thread is running the task. */
     private boolean saving;
     /** The applied bytes of log at the newest snapshot, counted since the replica started. */
@@ -103,8 +103,8 @@ public final class Snapshots {
         this.handle = replica.handle();
         GroupConfig config = handle.config();
         this.automatic = handle.machine().kind() != StateMachineKind.ON_DISK;
-        this.dueEntries = part(config.snapshotAfterEntries(), share());
-        this.dueBytes = part(config.snapshotAfterBytes(), share());
+        this.dueEntries = scaled(config.snapshotAfterEntries(), share());
+        this.dueBytes = scaled(config.snapshotAfterBytes(), share());
     }
 
     private int share() {
@@ -113,7 +113,7 @@ public final class Snapshots {
     }
 
     /** Returns {@code all * share / (2 * SPREAD)}, and at least 1. */
-    private static long part(long all, int share) {
+    private static long scaled(long all, int share) {
         return all == Long.MAX_VALUE ? all : Math.max(1, (long) ((double) all / (2 * SPREAD) * share));
     }
 
@@ -131,13 +131,13 @@ public final class Snapshots {
     }
 
     boolean hasCallers() {
-        return !callers.isEmpty() || (underWay != null && !underWay.callers.isEmpty());
+        return !callers.isEmpty() || (inProgress != null && !inProgress.callers.isEmpty());
     }
 
     void checkDeadlines(long nowNs) {
         failLate(callers, nowNs, Outcome.NOT_APPLIED);
-        if (underWay != null) {
-            failLate(underWay.callers, nowNs, Outcome.UNKNOWN);
+        if (inProgress != null) {
+            failLate(inProgress.callers, nowNs, Outcome.UNKNOWN);
         }
     }
 
@@ -156,8 +156,8 @@ public final class Snapshots {
 
     void failAll(FlotillaException cause) {
         fail(callers, cause);
-        if (underWay != null) {
-            fail(underWay.callers, cause);
+        if (inProgress != null) {
+            fail(inProgress.callers, cause);
         }
     }
 
@@ -180,16 +180,16 @@ public final class Snapshots {
         blocks = (int) Math.min(Integer.MAX_VALUE, (long) blocks + count);
         if (blocks / BLOCKS_PER_CHECK != before / BLOCKS_PER_CHECK) {
             // The log store keeps an index entry per block on the heap, so many busy groups cannot all have long logs.
-            tooManyBlocks = dueEntries != Long.MAX_VALUE && blocks >= part(services.logBlocksPerReplica(), share());
+            tooManyBlocks = dueEntries != Long.MAX_VALUE && blocks >= scaled(services.logBlocksPerReplica(), share());
         }
-        kept.onApplied(feed.appliedIndex(), feed.appliedBytes());
+        retained.onApplied(feed.appliedIndex(), feed.appliedBytes());
     }
 
     /**
      * A member needs a new snapshot. One that is in progress suffices: another would replace it during the transfer.
      */
-    void want() {
-        wanted |= underWay == null;
+    void requestForMember() {
+        wanted |= inProgress == null;
     }
 
     /** Another host has fetched a chunk of this snapshot. */
@@ -238,7 +238,7 @@ public final class Snapshots {
 
     /** Begins a snapshot if one is due or requested, and a thread is free. */
     private void begin(long nowNs) {
-        if (underWay != null || feed.isBusy() || (callers.isEmpty() && !isDue(nowNs))) {
+        if (inProgress != null || feed.isBusy() || (callers.isEmpty() && !isDue(nowNs))) {
             return;
         }
         long index = feed.appliedIndex();
@@ -268,9 +268,9 @@ public final class Snapshots {
         wanted = false;
         blocks = 0;
         tooManyBlocks = false;
-        underWay = task;
+        inProgress = task;
         saving = true;
-        feed.hold(true);
+        feed.setPaused(true);
         services.save(task);
     }
 
@@ -290,7 +290,7 @@ public final class Snapshots {
 
     /** The state is captured, so updates can continue. */
     public void onCaptured() {
-        feed.hold(false);
+        feed.setPaused(false);
     }
 
     boolean isSaving() {
@@ -299,18 +299,18 @@ public final class Snapshots {
 
     /** Whether no snapshot is being taken or sent, is due, or waits for a retry. */
     boolean isIdle(long nowNs) {
-        return underWay == null && served == null && (failures == 0 || nowNs - notBeforeNs >= 0) && !isDue(nowNs);
+        return inProgress == null && served == null && (failures == 0 || nowNs - notBeforeNs >= 0) && !isDue(nowNs);
     }
 
     /** The task has finished. Returns whether there is a file to record. */
     public boolean onSaved(SnapshotTask task, long nowNs) {
         saving = false;
-        feed.hold(false);
+        feed.setPaused(false);
         Throwable failure = task.failure();
         if (failure == null && replica.failure() == null) {
             return true;
         }
-        underWay = null;
+        inProgress = null;
         if (handle.machine().isStopping()) {
             fail(task.callers, new FlotillaException.Stopped(Outcome.NOT_APPLIED, replica.key() + " is stopping"));
         } else if (failure != null) {
@@ -341,7 +341,7 @@ public final class Snapshots {
 
     /** The snapshot is recorded in the log store. */
     public void onRecorded(SnapshotTask task, SnapshotRecord record) {
-        underWay = null;
+        inProgress = null;
         failures = 0;
         handle.publishSnapshotFailure(null);
         damaged = null;
@@ -357,7 +357,7 @@ public final class Snapshots {
      */
     long compactionIndex(long covered, boolean snapshotsAreSent) {
         SnapshotRecord fetched = served;
-        long index = kept.compactionIndex(covered, raft.matchedByAll(), snapshotsAreSent);
+        long index = retained.compactionIndex(covered, raft.matchedByAll(), snapshotsAreSent);
         return fetched == null ? index : Math.min(index, fetched.index());
     }
 }

@@ -18,7 +18,7 @@ final class StatusPublisher {
 
     private @Nullable Membership membership;
     /** The index of the last committed membership that was published; -1 before the first. */
-    private long toldMembership = -1;
+    private long publishedMembershipIndex = -1;
 
     private long term;
     private long leader;
@@ -53,15 +53,15 @@ final class StatusPublisher {
             lastIndex = raft.lastIndex();
             handle.publishIndexes(firstIndex, commitIndex, lastIndex);
         }
-        if (toldMembership != raft.membershipIndex()) {
-            tellMembership();
+        if (publishedMembershipIndex != raft.membershipIndex()) {
+            publishCommittedMembership();
         }
     }
 
-    private void tellMembership() {
+    private void publishCommittedMembership() {
         MembershipEntry committed = raft.membershipAt(raft.commitIndex());
-        if (committed != null && committed.index() != toldMembership) {
-            toldMembership = committed.index();
+        if (committed != null && committed.index() != publishedMembershipIndex) {
+            publishedMembershipIndex = committed.index();
             handle.publishCommitted(committed);
             services.onCommitted(replica, committed.membership());
         }

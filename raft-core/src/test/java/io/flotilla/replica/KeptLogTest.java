@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 /** How much log stays behind a snapshot. */
 class KeptLogTest {
-    private final KeptLog log = new KeptLog();
+    private final RetainedLog log = new RetainedLog();
 
     @Test
     void whatSomeMemberLacksStaysWhileNobodyCanBeSentASnapshot() {
@@ -23,9 +23,9 @@ class KeptLogTest {
         assertThat(log.compactionIndex(1000, 3, true)).as("less than the bound").isEqualTo(3);
         apply(100, 1000);
         long forgotten = log.compactionIndex(1000, 3, true);
-        assertThat((1000 - forgotten) * KeptLog.MAX_BYTES / 100)
+        assertThat((1000 - forgotten) * RetainedLog.MAX_BYTES / 100)
                 .as("bytes behind it")
-                .isBetween(KeptLog.MAX_BYTES / 2, KeptLog.MAX_BYTES);
+                .isBetween(RetainedLog.MAX_BYTES / 2, RetainedLog.MAX_BYTES);
         assertThat(log.compactionIndex(900, 990, true)).isEqualTo(900);
         assertThat(log.compactionIndex(1000, 990, true)).as("everybody has it").isEqualTo(990);
     }
@@ -33,7 +33,7 @@ class KeptLogTest {
     /** Each entry has a hundredth of the bound. */
     private void apply(int first, int last) {
         for (int index = first; index <= last; index++) {
-            log.onApplied(index, index * (KeptLog.MAX_BYTES / 100));
+            log.onApplied(index, index * (RetainedLog.MAX_BYTES / 100));
         }
     }
 }

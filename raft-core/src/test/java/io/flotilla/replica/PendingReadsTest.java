@@ -132,7 +132,7 @@ class PendingReadsTest {
         ask();
         reads.onIndex(reads.issue(0), 50);
         assertThat(reads.retry(1_000, 1_000)).isZero();
-        assertThat(reads.hasFresh()).isFalse();
+        assertThat(reads.hasUnissued()).isFalse();
     }
 
     @Test

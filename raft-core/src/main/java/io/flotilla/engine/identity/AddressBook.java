@@ -21,10 +21,10 @@ import org.slf4j.LoggerFactory;
  * The addresses of peers. A host's addresses are tried in this order until one reaches it:
  *
  * <pre>
- *   said     advertised by the host in its latest handshake; persisted across restarts
- *   member   from the latest committed membership that has an address for it
- *   told     configured through NodeHostConfig.addresses or NodeHost.setAddresses
- *   placed  from the placement configuration
+ *   advertised  reported by the host in its latest handshake; persisted across restarts
+ *   members     from the latest committed membership that has an address for it
+ *   configured  through NodeHostConfig.addresses or NodeHost.setAddresses
+ *   placed      from the placement configuration
  * </pre>
  *
  * <p>A new address passed to {@link #setConfiguredAddresses} replaces the first three. A host is dialled only if it is configured, is a member
@@ -35,66 +35,67 @@ public final class AddressBook {
     private static final Logger LOG = LoggerFactory.getLogger(AddressBook.class);
     private static final String KEY_PREFIX = "learned-address/";
 
-    /** Most hosts that are called back though nobody here has named them: without TLS anybody may have any name. */
-    static final int MAX_STRANGERS = 1_024;
+    /**
+     * The most hosts that are dialled back without being configured or members. Without TLS, a peer can claim any
+     * name.
+     */
+    static final int MAX_UNKNOWN_HOSTS = 1_024;
 
-    /** @param opening of the store with that incarnation, at which the host said so; 0 if it did not tell */
-    private record Said(String address, long store, long opening) {}
+    /** @param opening the opening of the peer's store in which it advertised the address; 0 if unknown */
+    private record Advertised(String address, long store, long opening) {}
 
     private final String ownHostId;
-    /** Its port is 0 until it was asked for. */
+    /** A port of 0 is replaced by the bound port on first use. */
     private volatile String ownAddress;
 
     private final Transport transport;
 
-    private SortedMap<String, String> told;
+    private SortedMap<String, String> configured;
     private final TreeMap<String, String> placed = new TreeMap<>();
     private TreeMap<String, String> members = new TreeMap<>();
-    private TreeMap<String, Said> said = new TreeMap<>();
-    private final TreeSet<String> met = new TreeSet<>();
-    /** Hosts of which it was logged that an address is of no use. */
-    private final TreeSet<String> useless = new TreeSet<>();
+    private TreeMap<String, Advertised> advertised = new TreeMap<>();
+    private final TreeSet<String> connected = new TreeSet<>();
+    /** The hosts for which an ignored address was logged. */
+    private final TreeSet<String> ignoredHosts = new TreeSet<>();
 
     private @Nullable Membership lastMembership;
-    /** What the transport knows: never an empty list. */
-    private SortedMap<String, List<String>> given = new TreeMap<>();
+    /** The addresses that the transport has. No list is empty. */
+    private SortedMap<String, List<String>> published = new TreeMap<>();
 
     /**
-     * Gives the transport what is known at first.
+     * Passes the initial addresses to the transport.
      *
      * @param ownAddress as {@code NodeHostConfig.advertisedAddress}
-     * @param told by the configuration
-     * @param records of this host's store
      */
     public AddressBook(
             String ownHostId,
             String ownAddress,
             Transport transport,
-            Map<String, String> told,
+            Map<String, String> configured,
             SortedMap<String, byte[]> records) {
         this.ownHostId = ownHostId;
         this.ownAddress = ownAddress;
         this.transport = transport;
-        this.told = new TreeMap<>(told);
+        this.configured = new TreeMap<>(configured);
         records.tailMap(KEY_PREFIX).forEach((key, bytes) -> {
             if (key.startsWith(KEY_PREFIX)) {
                 String address =
                         HostIdentity.decode(key, bytes, AddressRecord.class).address();
                 if (problem(address) == null) {
-                    said.put(key.substring(KEY_PREFIX.length()), new Said(address, 0, 0));
+                    advertised.put(key.substring(KEY_PREFIX.length()), new Advertised(address, 0, 0));
                 }
             }
         });
-        given = all();
-        transport.setAllAddresses(given);
+        published = all();
+        transport.setAllAddresses(published);
     }
 
-    /** Key of the record of where a host said that it is. */
+    /** The key of the record with a host's advertised address. */
     public static String key(String hostId) {
         return KEY_PREFIX + hostId;
     }
 
-    /** What this host tells others of its address; empty for nothing. Once the transport listens. */
+    /** The address that this host advertises; empty for none. Call after the transport has started to listen. */
     public String own() {
         String address = ownAddress;
         if (address.endsWith(":0")) {
@@ -104,10 +105,10 @@ public final class AddressBook {
         return AdvertisedAddress.problem(address) == null ? address : "";
     }
 
-    /** Every host whose address is known, and where it is tried first; this host too, if it tells its own. */
+    /** The first address of each known host, including this one if it advertises an address. */
     public synchronized SortedMap<String, String> addresses() {
         SortedMap<String, String> first = new TreeMap<>();
-        given.forEach((host, addresses) -> first.put(host, addresses.get(0)));
+        published.forEach((host, addresses) -> first.put(host, addresses.get(0)));
         if (!own().isEmpty()) {
             first.put(ownHostId, own());
         }
@@ -115,38 +116,38 @@ public final class AddressBook {
     }
 
     /**
-     * Whoever runs this host says where hosts are, in place of all that was said so before.
+     * Replaces the configured addresses.
      *
-     * @throws IllegalArgumentException if the transport may not use an address; nothing has changed then
+     * @throws IllegalArgumentException if the transport rejects an address; nothing has changed then
      */
     public synchronized void setConfiguredAddresses(Map<String, String> book) {
-        SortedMap<String, String> toldBefore = told;
+        SortedMap<String, String> configuredBefore = configured;
         TreeMap<String, String> membersBefore = new TreeMap<>(members);
-        TreeMap<String, Said> saidBefore = new TreeMap<>(said);
-        told = new TreeMap<>(book);
+        TreeMap<String, Advertised> advertisedBefore = new TreeMap<>(advertised);
+        configured = new TreeMap<>(book);
         book.forEach((host, address) -> {
-            if (!address.equals(toldBefore.get(host))) {
-                said.remove(host);
+            if (!address.equals(configuredBefore.get(host))) {
+                advertised.remove(host);
                 members.replace(host, "");
             }
         });
         try {
-            give();
+            publish();
         } catch (IllegalArgumentException e) {
-            told = toldBefore;
+            configured = configuredBefore;
             members = membersBefore;
-            said = saidBefore;
+            advertised = advertisedBefore;
             throw e;
         }
     }
 
-    /** A group here has this membership, which is committed. */
+    /** Learns addresses from the committed membership of a local group. */
     public synchronized void onMembership(Membership membership) {
         if (membership.equals(lastMembership)) {
-            return; // thousands of groups have few different ones
+            return; // most groups share their membership
         }
         lastMembership = membership;
-        boolean news = false;
+        boolean changed = false;
         for (Member member : membership.members().values()) {
             String host = member.hostId();
             if (host.isEmpty() || host.equals(ownHostId)) {
@@ -156,11 +157,11 @@ public final class AddressBook {
             String address = usable(host, member.address());
             if (before == null || !(address.isEmpty() || address.equals(before))) {
                 members.put(host, address);
-                news = true;
+                changed = true;
             }
         }
-        if (news) {
-            giveLearned();
+        if (changed) {
+            publishLearned();
         }
     }
 
@@ -172,71 +173,67 @@ public final class AddressBook {
                 placed.put(host, usable(host, address));
             }
         });
-        giveLearned();
+        publishLearned();
     }
 
-    /**
-     * A host was met and let in.
-     *
-     * @return true if it says that it is elsewhere than it said before: that is to be recorded
-     */
+    /** Learns the address from an accepted handshake. Returns whether it has changed, and so must be persisted. */
     public synchronized boolean onHandshake(Handshake remote) {
         String host = remote.hostId();
-        if (!told.containsKey(host) && !members.containsKey(host) && !met.contains(host) && isFull()) {
-            complain(host, "too many hosts have connected that are neither configured nor group members");
+        if (!configured.containsKey(host) && !members.containsKey(host) && !connected.contains(host) && isFull()) {
+            warnOnce(host, "too many hosts have connected that are neither configured nor group members");
             return false;
         }
-        boolean first = met.add(host);
-        Said before = said.get(host);
-        boolean news = learn(host, remote);
-        if (news && before != null) {
-            // It has moved. A connection to its former place may look alive for long: it ends before that place is one
-            // of those to try.
-            SortedMap<String, List<String>> between = new TreeMap<>(given);
+        boolean first = connected.add(host);
+        Advertised before = advertised.get(host);
+        boolean changed = learn(host, remote);
+        if (changed && before != null) {
+            // The host has moved. A connection to its old address may look alive for long, so that address is removed
+            // once to close it.
+            SortedMap<String, List<String>> between = new TreeMap<>(published);
             between.put(host, List.of(remote.address()));
             transport.setAllAddresses(between);
         }
-        if (first || news) {
-            giveLearned();
+        if (first || changed) {
+            publishLearned();
         }
-        return news;
+        return changed;
     }
 
-    /** Takes over what the host says of itself. @return true if it is news */
+    /** Stores the advertised address, and returns whether it has changed. */
     private boolean learn(String host, Handshake remote) {
         String address = usable(host, remote.address());
-        Said before = said.get(host);
+        Advertised before = advertised.get(host);
         long store = remote.storeIncarnation();
         long opening = remote.store().opening();
         if (address.isEmpty() || (before != null && before.store == store && opening < before.opening)) {
-            return false; // nothing of use, or the late word of a former process
+            return false; // unusable, or a late handshake of an earlier process
         }
-        said.put(host, new Said(address, store, opening));
+        advertised.put(host, new Advertised(address, store, opening));
         return before == null || !before.address.equals(address);
     }
 
     private boolean isFull() {
-        long strangers = met.stream()
-                .filter(host -> !told.containsKey(host) && !members.containsKey(host))
+        long unknown = connected.stream()
+                .filter(host -> !configured.containsKey(host) && !members.containsKey(host))
                 .count();
-        return strangers >= MAX_STRANGERS;
+        return unknown >= MAX_UNKNOWN_HOSTS;
     }
 
-    /** The address if it can be used, otherwise an empty one. */
+    /** The address if it is usable; otherwise empty. */
     private String usable(String host, String address) {
         if (address.isEmpty()) {
             return "";
         }
         String problem = address.equals(own()) ? "it is this host's own address" : problem(address);
         if (problem != null) {
-            complain(host, problem);
+            warnOnce(host, problem);
             return "";
         }
         return address;
     }
 
-    private void complain(String host, String problem) {
-        if (useless.size() < MAX_STRANGERS && useless.add(host)) {
+    private void warnOnce(String host, String problem) {
+        if (ignoredHosts.size() < MAX_UNKNOWN_HOSTS && ignoredHosts.add(host)) {
             LOG.warn("an address of host {} is ignored: {}", host, problem);
         }
     }
@@ -246,22 +243,22 @@ public final class AddressBook {
         return problem != null ? problem : transport.refusal(address);
     }
 
-    private void giveLearned() {
+    private void publishLearned() {
         try {
-            give();
+            publish();
         } catch (IllegalArgumentException e) {
             LOG.warn("the transport rejected the learned addresses: {}", e.getMessage());
         }
     }
 
-    private void give() {
+    private void publish() {
         SortedMap<String, List<String>> next = all();
-        if (next.equals(given)) {
+        if (next.equals(published)) {
             return;
         }
         transport.setAllAddresses(next);
         next.forEach((host, addresses) -> {
-            List<String> before = given.get(host);
+            List<String> before = published.get(host);
             if (before == null || !before.get(0).equals(addresses.get(0))) {
                 LOG.info(
                         "address of host {} is now {} (was {})",
@@ -270,21 +267,21 @@ public final class AddressBook {
                         before == null ? "unknown" : before.get(0));
             }
         });
-        given = next;
+        published = next;
     }
 
     private SortedMap<String, List<String>> all() {
-        TreeSet<String> hosts = new TreeSet<>(told.keySet());
+        TreeSet<String> hosts = new TreeSet<>(configured.keySet());
         hosts.addAll(members.keySet());
-        hosts.addAll(met);
+        hosts.addAll(connected);
         hosts.addAll(placed.keySet());
         SortedMap<String, List<String>> all = new TreeMap<>();
         for (String host : hosts) {
             LinkedHashSet<String> addresses = new LinkedHashSet<>();
-            Said own = said.get(host);
+            Advertised own = advertised.get(host);
             addresses.add(own == null ? "" : own.address);
             addresses.add(members.getOrDefault(host, ""));
-            addresses.add(told.getOrDefault(host, ""));
+            addresses.add(configured.getOrDefault(host, ""));
             addresses.add(placed.getOrDefault(host, ""));
             addresses.remove("");
             if (!addresses.isEmpty()) {

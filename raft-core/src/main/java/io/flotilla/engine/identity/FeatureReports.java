@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The newest known feature bits of each host, from its own handshake or from a peer's report. A leader needs them for a
- * member that is down, and that it has never met or not since an upgrade. Thread safe.
+ * member that is down, and with which it has had no handshake since that member's upgrade. Thread safe.
  *
  * <p>Safety: every report goes back to a handshake of that host, and names the opening of the store in which it was
  * made. It replaces only the knowledge of an earlier opening, so an old report cannot hide a downgrade that this host
@@ -41,13 +41,16 @@ public final class FeatureReports {
         features.forEach((host, bits) -> put(host, seen.seen(host), bits));
     }
 
-    /** Notes a host's own word. Returns the write that deletes an earlier report, or null if there is none. */
+    /**
+     * Records the features in a host's own handshake. Returns the write that deletes an earlier report; null if there
+     * is none.
+     */
     public synchronized @Nullable RecordWrite onHandshake(Handshake remote) {
         put(remote.hostId(), remote.store(), remote.features());
         return reported.remove(remote.hostId()) ? new RecordWrite(PREFIX + remote.hostId(), null) : null;
     }
 
-    /** Notes a peer's report if it is newer. Returns the write that persists it, or null if no bit has changed. */
+    /** Records a peer's report if it is newer. Returns the write that persists it; null if no bit has changed. */
     public synchronized @Nullable RecordWrite onReport(PeerFeatures report) {
         PeerFeatures known = byHost.get(report.hostId());
         boolean newer = known == null

@@ -30,8 +30,8 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
     private static final String ADDRESS_KEY = "address";
 
     /**
-     * Reads the identity from a store, or makes it when the store is new (blocks for one commit). Refuses a store that
-     * belongs to another deployment or host.
+     * Reads the identity from a store, or creates it if the store is new, which blocks for one commit. Refuses a store
+     * that belongs to another deployment or host.
      */
     public static HostIdentity establish(
             LogDb store, Path directory, String deployment, String hostId, RandomSource random) throws LogDbException {
@@ -78,7 +78,11 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
         return new HostIdentity(deployment, hostId, incarnation);
     }
 
-    /** Reads a record of the host's store. @throws FlotillaException.BadDirectory if it is damaged, naming it */
+    /**
+     * Decodes a metadata record.
+     *
+     * @throws FlotillaException.BadDirectory if it is damaged
+     */
     public static <R extends StoredRecord> R decode(String key, byte[] bytes, Class<R> type) {
         try {
             return RecordCodec.decode(bytes, type);
@@ -88,8 +92,8 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
         }
     }
 
-    /** Notes where the host listens now; another address than before is no contradiction, and is logged. Blocks for a commit when it changed. */
-    public void noteAddress(LogDb store, String address) throws LogDbException {
+    /** Records the listen address. A change is allowed and logged, and blocks for a commit. */
+    public void recordAddress(LogDb store, String address) throws LogDbException {
         byte[] bytes = store.records().get(ADDRESS_KEY);
         String before = null;
         if (bytes != null) {
@@ -118,17 +122,17 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
         return bytes != null;
     }
 
-    /** The pins that a store holds. */
-    public static PeerIncarnations readPins(SortedMap<String, byte[]> records, HostIdentity identity) {
+    /** Loads the persisted store incarnations and features of the peers. */
+    public static PeerIncarnations readIncarnations(SortedMap<String, byte[]> records, HostIdentity identity) {
         PeerIncarnations pins = new PeerIncarnations(identity.hostId(), identity.storeIncarnation());
         for (Map.Entry<String, byte[]> entry : records.entrySet()) {
             if (entry.getKey().startsWith(RecordKeys.PIN_PREFIX)) {
                 StoredRecord.PinRecord pin = decode(entry.getKey(), entry.getValue(), StoredRecord.PinRecord.class);
-                pins.durable(pin.hostId(), pin.storeIncarnation());
+                pins.onPinDurable(pin.hostId(), pin.storeIncarnation());
             } else if (entry.getKey().startsWith(RecordKeys.PINNED_BY_PREFIX)) {
                 StoredRecord.PinnedByRecord by =
                         decode(entry.getKey(), entry.getValue(), StoredRecord.PinnedByRecord.class);
-                pins.pinnedByDurable(by.hostId(), by.storeIncarnation());
+                pins.onPinnedByDurable(by.hostId(), by.storeIncarnation());
             } else if (entry.getKey().startsWith(RecordKeys.FEATURES_PREFIX)) {
                 StoredRecord.FeaturesRecord peer =
                         decode(entry.getKey(), entry.getValue(), StoredRecord.FeaturesRecord.class);

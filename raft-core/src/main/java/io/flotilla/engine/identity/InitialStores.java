@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Which store counts as an initial member whose host was wiped before the group was created. Thread safe.
  *
- * <p>An initial membership names no stores, so a member normally counts with the first store of its host that this host
- * has met. If the host is known to have another store when the local replica is created, the replica is bound to that one
+ * <p>An initial membership names no stores, so a member normally counts with the first store that this host has seen for its host. If the host is known to have another store when the local replica is created, the replica is bound to that one
  * instead, permanently. Only such groups have an entry here. An entry for this host itself means that the other initial
  * members have accepted its store.
  */
@@ -61,14 +60,16 @@ public final class InitialStores {
         return stores.isEmpty() ? null : put(group.groupId(), group.groupUid(), group.founding(), stores);
     }
 
-    /** Notes that the other initial members have accepted this host's store, and returns the record to write. */
+    /** Records that the other initial members have accepted this host's store, and returns the record to write. */
     public RecordWrite accept(long groupId, long groupUid, Membership initial, String ownHostId, long ownStore) {
         Map<String, Long> stores = new TreeMap<>(of(groupId));
         stores.put(ownHostId, ownStore);
         return put(groupId, groupUid, initial, stores);
     }
 
-    /** A replica that has joined notes the store from which an initial member is active. It learns it again after a restart. */
+    /**
+     * On a replica that has joined: remembers the store from which an initial member is active. It is not persisted.
+     */
     public void learn(long groupId, String hostId, long store) {
         Map<String, Long> stores = new TreeMap<>(of(groupId));
         stores.putIfAbsent(hostId, store);

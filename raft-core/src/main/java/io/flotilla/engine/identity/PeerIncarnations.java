@@ -23,17 +23,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerIncarnations {
 
-    /** hostId → store incarnation that is durably pinned. */
+    /** The persisted store incarnation of each peer. */
     private final Map<String, Long> pinned = new TreeMap<>();
-    /** hostId → store incarnation whose pin is on its way to disk. */
+    /** The store incarnations that are being persisted. */
     private final Map<String, Long> pending = new TreeMap<>();
-    /** Hosts that have said that they durably pinned our present store. */
+    /** The peers that have persisted this host's current store incarnation. */
     private final Map<String, Long> pinnedBy = new TreeMap<>();
 
-    /** hostId → store with which the host was met last. */
+    /** The store incarnation in each peer's latest handshake. */
     private final Map<String, Long> latest = new TreeMap<>();
 
-    /** Hosts of a release that knows neither changes of membership nor snapshots that are sent. */
+    /** The peers on a release without membership changes and snapshot transfer. */
     private final Set<String> older = new TreeSet<>();
     /** The feature bits of each host's last handshake, also from before a restart. */
     private final Map<String, Long> featuresByHost = new TreeMap<>();
@@ -51,7 +51,7 @@ public final class PeerIncarnations {
 
     private final String ownHostId;
     private final long ownIncarnation;
-    /** Made anew when something has changed. */
+    /** A cache; null after a change. */
     private @Nullable KnownStores stores;
 
     public PeerIncarnations(String ownHostId, long ownIncarnation) {
@@ -59,7 +59,7 @@ public final class PeerIncarnations {
         this.ownIncarnation = ownIncarnation;
     }
 
-    /** A host was met, with this store: the one that is pinned, or another. */
+    /** Records an accepted handshake. Its store may differ from the persisted one. */
     public synchronized void onHandshake(String hostId, long incarnation, long features) {
         boolean isNew = (features & Handshake.MEMBERSHIP_CHANGES) != 0;
         featuresByHost.put(hostId, features);
@@ -71,17 +71,16 @@ public final class PeerIncarnations {
         stores = null;
     }
 
-    /** True for the store of this host. */
+    /** Whether that is this host's store incarnation. */
     public boolean isOwn(long incarnation) {
         return incarnation == ownIncarnation;
     }
 
-    /** True for this host. */
     public boolean isOwn(String hostId) {
         return ownHostId.equals(hostId);
     }
 
-    /** The store with which a host was met last; 0 if it never was. */
+    /** The store incarnation in a host's latest handshake; 0 if it has never connected. */
     public synchronized long latest(String hostId) {
         Long store = latest.get(hostId);
         if (store == null) {
@@ -90,23 +89,23 @@ public final class PeerIncarnations {
         return store == null ? 0 : store;
     }
 
-    /** True if {@code incarnation} is the store with which the host was met first. */
+    /** Whether {@code incarnation} is the first store that this host has seen for that peer. */
     public synchronized boolean isFirst(String hostId, long incarnation) {
         Long durable = pinned.get(hostId);
         return durable != null && durable == incarnation;
     }
 
-    /** True if every host that was met by this process knows changes of membership and snapshots that are sent. */
+    /** Whether all peers that have connected since the start support membership changes and snapshot transfer. */
     public boolean allPeersSupportSnapshotTransfer() {
         return allPeersSupportSnapshotTransfer;
     }
 
-    /** Hosts of a release that knows no changes of membership, as far as they were met by this process. */
+    /** The peers that have connected since the start with a release without membership changes. */
     synchronized Set<String> older() {
         return new TreeSet<>(older);
     }
 
-    /** Hosts that answer who asks where a group is led, as far as they were met by this process, in order. */
+    /** The peers that support leader lookup, in host id order. */
     public synchronized List<String> leaderLookupPeers() {
         return featuresByHost.keySet().stream()
                 .filter(host -> !lacksFeature(host, Handshake.LEADER_LOOKUP))
@@ -150,9 +149,9 @@ public final class PeerIncarnations {
     }
 
     /**
-     * The stores as a replica sees them. Left out are the hosts that lack the group's features, which are never invited,
-     * and those of {@link #unconfirmedHosts}, whose stores must not enter a membership. Call on the thread that owns
-     * {@code raft}.
+     * The store incarnations that a replica may use. It omits hosts that lack the group's features, which are never
+     * invited, and those of {@link #unconfirmedHosts}, whose stores must not enter a membership. Call on the thread
+     * that owns {@code raft}.
      */
     public KnownStores storesFor(RaftNode raft, Membership membership) {
         long required = membership.features().supported();
@@ -230,7 +229,7 @@ public final class PeerIncarnations {
         return loads;
     }
 
-    /** The stores as they were met. */
+    /** The first and the latest store incarnation of each host. */
     public synchronized KnownStores stores() {
         KnownStores known = stores;
         if (known == null) {
@@ -244,40 +243,40 @@ public final class PeerIncarnations {
         return known;
     }
 
-    /** The pin of {@code hostId}, durable or on its way; null before the first meeting. */
+    /** The store incarnation of a peer that is persisted or being persisted; null before its first handshake. */
     public synchronized @Nullable Long known(String hostId) {
         Long durable = pinned.get(hostId);
         return durable != null ? durable : pending.get(hostId);
     }
 
-    /** A host was met for the first time; false if a pin exists or is on its way. */
-    public synchronized boolean begin(String hostId, long incarnation) {
+    /** Begins to persist a peer's store incarnation. Returns false if one is already persisted or being persisted. */
+    public synchronized boolean beginPin(String hostId, long incarnation) {
         return !pinned.containsKey(hostId) && pending.putIfAbsent(hostId, incarnation) == null;
     }
 
-    /** The pin is on disk. */
-    public synchronized void durable(String hostId, long incarnation) {
+    /** A peer's store incarnation is now durable. */
+    public synchronized void onPinDurable(String hostId, long incarnation) {
         pending.remove(hostId);
         pinned.put(hostId, incarnation);
         stores = null;
     }
 
-    /** True if promises of that host may be counted. */
+    /** Whether the peer's store incarnation is persisted, so that its votes and acknowledgements count. */
     public synchronized boolean isPinned(String hostId) {
         return pinned.containsKey(hostId);
     }
 
-    /** The durable pin of a host; null before. */
+    /** The persisted store incarnation of a peer; null if there is none yet. */
     public synchronized @Nullable Long durablePin(String hostId) {
         return pinned.get(hostId);
     }
 
-    /** A host says that it has pinned our store; true if that is news about the present one. */
-    public synchronized boolean wasPinnedBy(String hostId, long incarnation) {
+    /** Whether this is a peer's first report that it has persisted this host's current store incarnation. */
+    public synchronized boolean isNewlyPinnedBy(String hostId, long incarnation) {
         return incarnation == ownIncarnation && pinnedBy.get(hostId) == null;
     }
 
-    /** Notes that a host has pinned some store of this host. */
+    /** Records that a peer has persisted some store incarnation of this host. */
     public synchronized void onKnownBy(String hostId, long incarnation) {
         knownBy.add(hostId);
         if (incarnation != ownIncarnation) {
@@ -295,14 +294,14 @@ public final class PeerIncarnations {
         return knownBy.contains(hostId) || pinnedBy.containsKey(hostId);
     }
 
-    /** That a host has pinned our store is on disk. */
-    public synchronized void pinnedByDurable(String hostId, long incarnation) {
+    /** A peer's report that it has persisted this host's store incarnation is now durable here. */
+    public synchronized void onPinnedByDurable(String hostId, long incarnation) {
         if (incarnation == ownIncarnation) {
             pinnedBy.put(hostId, incarnation);
         }
     }
 
-    /** Those of {@code hosts} that have not yet said so. */
+    /** Those of {@code hosts} that have not yet persisted this host's store incarnation. */
     public synchronized List<String> missing(List<String> hosts) {
         return hosts.stream().filter(host -> !pinnedBy.containsKey(host)).toList();
     }

@@ -19,12 +19,12 @@ public final class RecordKeys {
 
     private RecordKeys() {}
 
-    /** Key of the pin of another host's store. */
+    /** Key of a peer's store incarnation. */
     public static String pinKey(String hostId) {
         return PIN_PREFIX + hostId;
     }
 
-    /** Key of the note that another host has pinned our store. */
+    /** Key of the record that a peer has persisted this host's store incarnation. */
     public static String pinnedByKey(String hostId) {
         return PINNED_BY_PREFIX + hostId;
     }
@@ -34,7 +34,7 @@ public final class RecordKeys {
         return GROUP_PREFIX + groupId;
     }
 
-    /** Key of the note that a replica is quarantined. */
+    /** Key of a replica's quarantine. */
     public static String quarantineKey(long groupId) {
         return QUARANTINE_PREFIX + groupId;
     }
@@ -44,12 +44,11 @@ public final class RecordKeys {
         return MEMBERSHIPS_PREFIX + groupId;
     }
 
-    /** Key of the note that a group has removed its replica here. */
+    /** Key of the tombstone of a removed replica. */
     public static String removedKey(long groupId) {
         return REMOVED_PREFIX + groupId;
     }
 
-    /** True for keys of such notes. */
     public static boolean isRemovedKey(String key) {
         return key.startsWith(REMOVED_PREFIX);
     }
@@ -59,7 +58,6 @@ public final class RecordKeys {
         return SNAPSHOT_PREFIX + groupId;
     }
 
-    /** True for keys of replicas' records. */
     public static boolean isGroupKey(String key) {
         return key.startsWith(GROUP_PREFIX);
     }
@@ -96,7 +94,7 @@ public final class RecordKeys {
         return INITIAL_STORES_PREFIX + groupId;
     }
 
-    /** Key of the note that peers have accepted this store as a new member, or in place of a lost store. */
+    /** Key of the record that peers have accepted this store as a new member, or in place of a lost store. */
     public static String joinedKey() {
         return "joined";
     }

@@ -18,56 +18,58 @@ public final class SeenStores {
     private static final String PREFIX = "seen/";
 
     private static final class Peer {
-        /** Where its process said that it begins; not known of a release that says nothing of it. */
-        StorePoint speaking = StorePoint.NONE;
-        /** The newest that it said. */
+        /** The position in its latest handshake; unknown if its release sends none. */
+        StorePoint handshakePosition = StorePoint.NONE;
+        /** The newest position that it has reported. */
         StorePoint latest = StorePoint.NONE;
-        /** The newest that is on record here. */
-        StorePoint noted = StorePoint.NONE;
-        /** On its way to the record, along with another commit. */
+        /** The newest position that is persisted here. */
+        StorePoint persisted = StorePoint.NONE;
+        /** The position that is being persisted with another commit. */
         @Nullable
         StorePoint writing;
     }
 
     private final Map<String, Peer> peers = new TreeMap<>();
 
-    /** What is on record. */
+    /** Loads the persisted positions. */
     public SeenStores(SortedMap<String, byte[]> records) {
         for (Map.Entry<String, byte[]> entry : records.entrySet()) {
             if (entry.getKey().startsWith(PREFIX)) {
                 SeenRecord seen = HostIdentity.decode(entry.getKey(), entry.getValue(), SeenRecord.class);
                 Peer peer = peer(seen.hostId());
                 peer.latest = seen.point();
-                peer.noted = seen.point();
+                peer.persisted = seen.point();
             }
         }
     }
 
-    /** How far the store of that host was seen to come; not known if nothing was seen. */
+    /** The last position seen of that host's store; unknown if there is none. */
     public synchronized StorePoint seen(String hostId) {
         Peer peer = peers.get(hostId);
         return peer == null ? StorePoint.NONE : peer.latest;
     }
 
     /**
-     * A host was met, with its store at that point. What was seen of the same store before stays until the host has heard of it: {@link #onPositionReport}.
+     * Records the position in a handshake. An earlier position of the same store is kept until the peer has checked it
+     * against its own history, which {@link #onPositionReport} shows.
      *
-     * @return true if nothing was, and {@code point} is to be noted durably
+     * @return true if the store is new to this host, and {@code point} must be persisted
      */
     public synchronized boolean onHandshake(String hostId, StorePoint point) {
         Peer peer = peer(hostId);
-        peer.speaking = point;
+        peer.handshakePosition = point;
         return (!peer.latest.isKnown() || peer.latest.store() != point.store()) && onPositionReport(hostId, point);
     }
 
     /**
-     * A host that has heard what was seen of its store, and found it there, says how far it is now.
+     * Records the position that a peer reports after it has passed the rollback check.
      *
-     * @return true if this is a new opening, and {@code point} is to be noted durably; else that is done along with another commit
+     * @return true if this is a new opening, and {@code point} must be persisted now; other changes join a later
+     *     commit
      */
     public synchronized boolean onPositionReport(String hostId, StorePoint point) {
         Peer peer = peer(hostId);
-        if (!point.isKnown() || !point.isSameOpening(peer.speaking) || !point.canFollow(peer.latest)) {
+        if (!point.isKnown() || !point.isSameOpening(peer.handshakePosition) || !point.canFollow(peer.latest)) {
             return false;
         }
         boolean isNew = !point.isSameOpening(peer.latest);
@@ -77,38 +79,38 @@ public final class SeenStores {
         return isNew;
     }
 
-    /** What notes that point of a host's store. */
+    /** The write that persists a peer's position. */
     public static RecordWrite record(String hostId, StorePoint point) {
         return new RecordWrite(PREFIX + hostId, RecordCodec.encode(new SeenRecord(hostId, point)));
     }
 
-    /** A new opening is on record. */
+    /** A new opening of the peer's store is persisted. */
     public synchronized void onRecorded(String hostId, StorePoint point) {
-        peer(hostId).noted = point;
+        peer(hostId).persisted = point;
     }
 
-    /** True if promises of that host may be counted. */
+    /** Whether the peer's votes and acknowledgements may count. */
     public synchronized boolean isTrusted(String hostId) {
         Peer peer = peers.get(hostId);
-        return peer == null || !peer.speaking.isKnown() || peer.noted.isSameOpening(peer.speaking);
+        return peer == null || !peer.handshakePosition.isKnown() || peer.persisted.isSameOpening(peer.handshakePosition);
     }
 
-    /** Adds what has changed within openings that are on record. {@link #onSaved} follows. */
+    /** Adds the positions that have advanced within a persisted opening. {@link #onSaved} follows. */
     public synchronized void addTo(List<RecordWrite> records) {
         peers.forEach((hostId, peer) -> {
-            if (peer.latest.isSameOpening(peer.noted) && !peer.latest.equals(peer.noted)) {
+            if (peer.latest.isSameOpening(peer.persisted) && !peer.latest.equals(peer.persisted)) {
                 peer.writing = peer.latest;
                 records.add(record(hostId, peer.latest));
             }
         });
     }
 
-    /** What was added last is durable. */
+    /** The records from the last {@link #addTo} are durable. */
     public synchronized void onSaved() {
         for (Peer peer : peers.values()) {
             StorePoint written = peer.writing;
             if (written != null) {
-                peer.noted = written;
+                peer.persisted = written;
                 peer.writing = null;
             }
         }

@@ -15,24 +15,24 @@ import java.util.TreeMap;
  * because the count must survive restarts and only metadata records are kept by every store. Thread safe.
  */
 public final class StoreHistory {
-    /** Openings that are remembered; what is said of older ones is believed. */
+    /** The number of openings that are kept. Positions in older ones are trusted. */
     static final int MAX_OPENINGS = 4_096;
 
     private static final String PREFIX = "opening/";
 
-    /** By number; never changed. */
+    /** The last position of each earlier opening, by its number. */
     private final TreeMap<Long, StorePoint> earlier = new TreeMap<>();
 
-    /** The beginning of the present one. */
+    /** The first position of the current opening. */
     private final StorePoint beginning;
 
-    /** The newest point that is on record; not known before the opening is. */
-    private volatile StorePoint now = StorePoint.NONE;
+    /** The newest persisted position; unknown until the opening is persisted. */
+    private volatile StorePoint position = StorePoint.NONE;
 
     /**
-     * Of an opening that begins now.
+     * Begins a new opening.
      *
-     * @param store incarnation of the store
+     * @param store the store incarnation
      */
     public StoreHistory(SortedMap<String, byte[]> records, long store, long openingId) {
         for (Map.Entry<String, byte[]> entry : records.entrySet()) {
@@ -47,12 +47,12 @@ public final class StoreHistory {
         beginning = new StorePoint(store, last.opening() + 1, openingId, last.commits() + 1);
     }
 
-    /** The present opening as it is once its first commit is durable. */
+    /** The position of the current opening after its first commit. */
     public StorePoint beginning() {
         return beginning;
     }
 
-    /** What puts the present opening on record, and forgets those that are too many. */
+    /** The batch that persists the current opening, and deletes the oldest ones. */
     public WriteBatch firstCommit() {
         WriteBatch batch = new WriteBatch();
         batch.records().add(record(beginning));
@@ -63,29 +63,32 @@ public final class StoreHistory {
         return batch;
     }
 
-    /** What notes that the present opening has come to {@code point}. */
+    /** The write that persists a position of the current opening. */
     public static RecordWrite record(StorePoint point) {
         return new RecordWrite(PREFIX + point.opening(), RecordCodec.encode(new OpeningRecord(point)));
     }
 
-    /** A point of the present opening is on record. */
+    /** A position of the current opening is persisted. */
     public synchronized void onRecorded(StorePoint point) {
-        if (point.commits() > now.commits()) {
-            now = point;
+        if (point.commits() > position.commits()) {
+            position = point;
         }
     }
 
-    /** The newest point that is on record; not known while the present opening is not. */
-    public StorePoint now() {
-        return now;
+    /** The newest persisted position; unknown until the opening is persisted. */
+    public StorePoint position() {
+        return position;
     }
 
-    /** False if this store was never at {@code seen}, though somebody has seen it there. What is said of another store says nothing of this one. */
+    /**
+     * False if a peer has seen this store at a position that is not in its history. Positions of other stores count as
+     * contained.
+     */
     public boolean contains(StorePoint seen) {
         if (!seen.isKnown() || seen.store() != beginning.store()) {
             return true;
         }
-        StorePoint known = seen.opening() == beginning.opening() ? now : earlier.get(seen.opening());
+        StorePoint known = seen.opening() == beginning.opening() ? position : earlier.get(seen.opening());
         if (known == null) {
             return !earlier.isEmpty() && seen.opening() < earlier.firstKey();
         }

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 public final class Compaction {
     private static final Logger LOG = LoggerFactory.getLogger(Compaction.class);
 
-    /** On a full disk a sync fails every few seconds: after so long without, the next one is news. */
-    private static final long NEWS_NS = TimeUnit.MINUTES.toNanos(1);
+    /** On a full disk a sync fails every few seconds. It is logged again only after this long without a failure. */
+    private static final long LOG_AGAIN_NS = TimeUnit.MINUTES.toNanos(1);
 
     /** A group announces what all members have once it has had no request for this long. */
     private static final long IDLE_NS = 1_000_000_000L;
@@ -31,17 +31,17 @@ public final class Compaction {
 
     private final ActiveReplicas groups;
     private final Timers timers;
-    private final PeerIncarnations pins;
+    private final PeerIncarnations incarnations;
     private final SyncQueue syncs = new SyncQueue();
 
-    /** When a machine last found no space. */
+    /** When a sync last failed for lack of space. */
     private long fullNs;
 
-    public Compaction(ActiveReplicas groups, Timers timers, PeerIncarnations pins) {
-        this.pins = pins;
+    public Compaction(ActiveReplicas groups, Timers timers, PeerIncarnations incarnations) {
+        this.incarnations = incarnations;
         this.groups = groups;
         this.timers = timers;
-        this.fullNs = timers.protocolNowNs() - NEWS_NS;
+        this.fullNs = timers.protocolNowNs() - LOG_AGAIN_NS;
     }
 
     /** Compacts the logs of all awake replicas. */
@@ -49,26 +49,26 @@ public final class Compaction {
         for (int i = 0; i < groups.count(); i++) {
             Replica replica = groups.get(i);
             if (replica.failure() == null && !replica.isInstalling()) {
-                shareMatch(replica, 1);
+                announceMinMatch(replica, 1);
                 compact(replica);
             }
         }
         syncNext();
     }
 
-    /** Does the part of one replica during its maintenance. */
+    /** Compacts the log of one replica during its maintenance. */
     public void maintain(Replica replica) {
         if (replica.isInstalling()) {
             return;
         }
         boolean due = groups.isCompactionDue();
         if (due && replica.raft().role() == RoleKind.LEADER) {
-            groups.leaders().recordStores(replica, pins);
+            groups.leaders().recordStores(replica, incarnations);
         }
         if (timers.protocolNowNs() - replica.sleep().sinceNs >= IDLE_NS) {
-            shareMatch(replica, 1);
+            announceMinMatch(replica, 1);
         } else if (due) {
-            shareMatch(replica, MIN_ENTRIES);
+            announceMinMatch(replica, MIN_ENTRIES);
         }
         if (due) {
             compact(replica);
@@ -81,7 +81,7 @@ public final class Compaction {
         syncs.next(groups, timers.protocolNowNs());
     }
 
-    private void shareMatch(Replica replica, long minEntries) {
+    private void announceMinMatch(Replica replica, long minEntries) {
         RaftNode raft = replica.raft();
         if (raft.role() == RoleKind.LEADER && raft.lastIndex() - raft.matchedByAll() >= minEntries) {
             groups.input(replica, new LocalInput.MatchDue());
@@ -98,11 +98,11 @@ public final class Compaction {
         }
     }
 
-    /** The sync of a machine has ended, well or not. {@code problem} says why there was no space for it; null if there was. */
+    /** A sync has finished. {@code problem} is set if it failed for lack of space. */
     public void onSynced(Replica replica, @Nullable String problem) {
         long nowNs = timers.protocolNowNs();
         if (problem != null) {
-            if (nowNs - fullNs >= NEWS_NS) {
+            if (nowNs - fullNs >= LOG_AGAIN_NS) {
                 LOG.warn(
                         "{} state machine sync failed for lack of disk space; log compaction is delayed, possibly"
                                 + " for other replicas too: {}",

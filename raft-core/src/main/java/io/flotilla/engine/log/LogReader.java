@@ -26,7 +26,7 @@ public final class LogReader implements EngineAgent {
 
     private final LogDb store;
     private final Clock clock;
-    /** Bounded: a replica has at most one question per member, and one of its own, under way. */
+    /** Bounded, because a replica has at most one read in flight per member, and one for itself. */
     private final ManyToOneConcurrentLinkedQueue<Task> inbox = new ManyToOneConcurrentLinkedQueue<>();
 
     /** The reads that wait for memory, in order, for each step worker that has any. */
@@ -48,7 +48,7 @@ public final class LogReader implements EngineAgent {
         running = handle;
     }
 
-    /** Asks for a range. By step workers. */
+    /** Queues a read. Called by step workers. */
     public void submit(Replica replica, Update.RangeWanted range, Inbox owner, LogMemory memory) {
         submitted.incrementAndGet();
         inbox.add(new Task(replica, range, owner, memory));

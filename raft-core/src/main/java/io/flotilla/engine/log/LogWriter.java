@@ -32,9 +32,8 @@ public final class LogWriter implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
     private static final long FULL_RETRY_NS = 200_000_000L;
 
-    /** What is written along with batches, and never by itself. Called by the log writer. */
+    /** Adds records to commits that happen anyway. Called by the log writer. */
     public interface Companion {
-        /** Adds nothing. */
         Companion NONE = new Companion() {
             @Override
             public void addTo(WriteBatch batch, long nowNs) {}
@@ -43,14 +42,14 @@ public final class LogWriter implements EngineAgent {
             public void onSaved() {}
         };
 
-        /** A batch is about to be saved, perhaps not for the first time. */
+        /** Called before each attempt to commit the batch. */
         void addTo(WriteBatch batch, long nowNs);
 
-        /** It is durable. */
+        /** The batch is durable. */
         void onSaved();
     }
 
-    /** A batch and who is told when it is durable. */
+    /** A batch, and the step worker that is notified when it is durable. */
     private record Entry(WriteTask task, Inbox owner) {}
 
     private final LogDb store;
@@ -58,7 +57,7 @@ public final class LogWriter implements EngineAgent {
     private final Consumer<WorkerEvent> allWorkers;
     private final Companion companion;
     private final Measurements metrics;
-    /** Bounded by what the step workers keep under way: a fixed number of batches each. */
+    /** Bounded, because each step worker has a fixed number of batches in flight. */
     private final ManyToOneConcurrentLinkedQueue<Entry> inbox = new ManyToOneConcurrentLinkedQueue<>();
 
     private final List<Entry> taken = new ArrayList<>();
@@ -84,7 +83,7 @@ public final class LogWriter implements EngineAgent {
         running = handle;
     }
 
-    /** Hands over a batch. By step workers. */
+    /** Queues a batch. Called by step workers. */
     void submit(WriteTask task, Inbox owner) {
         inbox.add(new Entry(task, owner));
         AgentRunner.Running handle = running;
@@ -98,13 +97,13 @@ public final class LogWriter implements EngineAgent {
         return full;
     }
 
-    /** How long the present commit has taken, in nanoseconds; 0 when none is under way. Any thread. */
+    /** How long the current commit has taken, in nanoseconds; 0 if none is in progress. Any thread. */
     public long savingForNs() {
         long since = savingSinceNs;
         return saving ? Math.max(0, clock.nanoTime() - since) : 0;
     }
 
-    /** Why the store takes nothing any more; null while it does. */
+    /** Why the store has failed; null while it works. */
     public @Nullable String fenced() {
         return fenced;
     }
@@ -172,7 +171,7 @@ public final class LogWriter implements EngineAgent {
 
     private void fence(Exception e) {
         fenced = String.valueOf(e.getMessage());
-        // A full store that fails is not tried again: its time would lie in the past for ever.
+        // Cancel the retry of a full store. A deadline that stays in the past would make the thread spin.
         retryAtNs = Long.MAX_VALUE;
         LOG.error("log store is fenced after a failure: this host no longer acknowledges writes", e);
         taken.clear();

@@ -14,27 +14,26 @@ public final class PendingWrites {
     private WriteTask next = new WriteTask();
     private WriteTask latest = next;
 
-    /** Adds to the log of a replica. */
     public void add(LogWrite write) {
         next.batch.writes().add(write);
     }
 
-    /** Adds a small record. */
+    /** Adds a metadata record. */
     public void add(WriteBatch.RecordWrite record) {
         next.batch.records().add(record);
     }
 
-    /** Removes everything of a replica's log; what of it was on its way before is durable. */
+    /** Deletes a replica's log. Its earlier writes must be durable. */
     public void remove(ReplicaKey key) {
         next.batch.remove(key);
     }
 
-    /** Does something once what was added last is durable. */
+    /** Runs the action when the batch that is being filled is durable. */
     public void whenDurable(Runnable action) {
         next.whenDurable.add(action);
     }
 
-    /** Does something once everything added so far is durable: at once if it is. */
+    /** Runs the action when all writes so far are durable; at once if they are. */
     public void afterAll(Runnable action) {
         if (!next.isEmpty()) {
             next.whenDurable.add(action);
@@ -45,9 +44,12 @@ public final class PendingWrites {
         }
     }
 
-    /** Ends a turn: hands the batch to the store unless enough are on their way, so that it goes on growing; true if it did. */
+    /**
+     * Submits the batch at the end of an iteration, and returns whether it did. With too many in flight, it keeps
+     * growing.
+     */
     public boolean submit(LogWriter writer, Inbox owner, long nowNs) {
-        if (next.isEmpty() || !inFlight.hasRoom()) {
+        if (next.isEmpty() || !inFlight.hasCapacity()) {
             return false;
         }
         latest = next;
@@ -57,12 +59,12 @@ public final class PendingWrites {
         return true;
     }
 
-    /** A batch is durable; {@link #finish} follows when the replicas know. */
+    /** A batch is durable. Call {@link #finish} after notifying the replicas. */
     public void onDurable(long nowNs) {
         inFlight.onDurable(nowNs);
     }
 
-    /** Does what waited for the batch, which is then used again. */
+    /** Runs the actions that waited for the batch, and keeps it for reuse. */
     public void finish(WriteTask task) {
         for (int i = 0; i < task.whenDurable.size(); i++) {
             task.whenDurable.get(i).run();
@@ -71,13 +73,12 @@ public final class PendingWrites {
         spare.add(task);
     }
 
-    /** Batches on their way. */
     public int inFlight() {
         return inFlight.count();
     }
 
-    /** How long the store has owed an answer; 0 when it owes none. */
-    public long silentNs(long nowNs) {
-        return inFlight.silentNs(nowNs);
+    /** How long the store has made no progress with batches in flight; 0 if there are none. */
+    public long stallNs(long nowNs) {
+        return inFlight.stallNs(nowNs);
     }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class RecordWrites {
     private final PendingWrites writes;
     private final ReplicaServices services;
-    /** On their way to the store. */
+    /** The writes in flight. */
     private final ArrayList<Control.Save> saving = new ArrayList<>(0);
 
     private @Nullable String fenced;
@@ -35,7 +35,7 @@ public final class RecordWrites {
         });
     }
 
-    /** The store is fenced and makes nothing durable any more. */
+    /** The log store has failed. */
     public void onFenced(String reason) {
         fenced = reason;
         saving.forEach(save -> fail(save, Outcome.UNKNOWN, reason));
@@ -47,7 +47,7 @@ public final class RecordWrites {
         services.runCallback(() -> save.durable().completeExceptionally(cause));
     }
 
-    /** No turn will come any more. */
+    /** The worker has stopped. */
     public void end(FlotillaException cause) {
         saving.forEach(save -> save.durable().completeExceptionally(cause));
         saving.clear();

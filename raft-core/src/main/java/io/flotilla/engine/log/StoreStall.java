@@ -7,31 +7,31 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * stall seen by one applies to all.
  */
 public final class StoreStall {
-    private final AtomicLongArray silentNs;
+    private final AtomicLongArray stallNs;
 
     public StoreStall(int workers) {
-        silentNs = new AtomicLongArray(workers);
+        stallNs = new AtomicLongArray(workers);
     }
 
-    /** Notes what a worker (from 0) sees. Any thread. @return the longest that any of them has waited */
-    public long note(int worker, long ns) {
-        silentNs.set(worker, ns);
+    /** Records the stall that a worker sees, and returns the longest of all workers. Any thread. */
+    public long record(int worker, long ns) {
+        stallNs.set(worker, ns);
         return longestNs();
     }
 
     /** The longest that any worker had waited at its last check. Any thread. */
     public long longestNs() {
         long longest = 0;
-        for (int i = 0; i < silentNs.length(); i++) {
-            longest = Math.max(longest, silentNs.get(i));
+        for (int i = 0; i < stallNs.length(); i++) {
+            longest = Math.max(longest, stallNs.get(i));
         }
         return longest;
     }
 
-    /** The store has answered a worker (from 0): what that one noted while it waited is over. Any thread. */
-    public void heard(int worker) {
-        if (silentNs.get(worker) != 0) {
-            silentNs.set(worker, 0);
+    /** The store has finished a write of that worker, which ends its stall. Any thread. */
+    public void onProgress(int worker) {
+        if (stallNs.get(worker) != 0) {
+            stallNs.set(worker, 0);
         }
     }
 }

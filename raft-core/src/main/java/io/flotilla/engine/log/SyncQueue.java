@@ -12,11 +12,13 @@ import org.jspecify.annotations.Nullable;
  * step worker.
  */
 final class SyncQueue {
-    /** A sync that takes longer may hang, or its replica be gone: the next is begun beside it. */
-    private static final long PATIENCE_NS = 5_000_000_000L;
+    /**
+     * After this long the next sync starts anyway, because the current one may hang, or its replica may have stopped.
+     */
+    private static final long TIMEOUT_NS = 5_000_000_000L;
 
     private final ArrayDeque<Replica> due = new ArrayDeque<>();
-    private @Nullable Replica underWay;
+    private @Nullable Replica inProgress;
     private long sinceNs;
 
     void add(Replica replica) {
@@ -25,24 +27,24 @@ final class SyncQueue {
         }
     }
 
-    /** The sync of a machine has ended, well or not. */
+    /** A sync has succeeded or failed. */
     void onEnd(Replica replica, ActiveReplicas groups, long nowNs) {
-        if (replica == underWay) {
-            underWay = null;
+        if (replica == inProgress) {
+            inProgress = null;
             next(groups, nowNs);
         }
     }
 
-    /** Lets the next one sync that has something to sync, unless one is under way. */
+    /** Starts the next sync, unless one is in progress. */
     void next(ActiveReplicas groups, long nowNs) {
-        if (underWay != null && nowNs - sinceNs < PATIENCE_NS) {
+        if (inProgress != null && nowNs - sinceNs < TIMEOUT_NS) {
             return;
         }
-        underWay = null;
+        inProgress = null;
         for (Replica replica = due.poll(); replica != null; replica = due.poll()) {
             replica.setListed(WorkList.SYNC, false);
             if (groups.isHere(replica) && replica.failure() == null && replica.requestSync()) {
-                underWay = replica;
+                inProgress = replica;
                 sinceNs = nowNs;
                 groups.touch(replica);
                 return;

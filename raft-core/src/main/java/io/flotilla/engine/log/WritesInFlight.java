@@ -4,14 +4,14 @@ package io.flotilla.engine.log;
  * Tracks a step worker's in-flight write batches and how long the store has stalled on them. Owned by the step worker.
  */
 final class WritesInFlight {
-    /** One is written while the next is gathered; more would only wait. */
+    /** One batch is written while the next waits. More would only queue. */
     private static final int MAX = 2;
 
     private int count;
-    /** When the store last answered, or was given something while it had nothing to do. */
-    private long heardNs;
+    /** When the store last finished a batch, or received one while it was idle. */
+    private long progressNs;
 
-    boolean hasRoom() {
+    boolean hasCapacity() {
         return count < MAX;
     }
 
@@ -24,17 +24,17 @@ final class WritesInFlight {
     }
 
     void onSubmitted(long nowNs) {
-        heardNs = count == 0 ? nowNs : heardNs;
+        progressNs = count == 0 ? nowNs : progressNs;
         count++;
     }
 
     void onDurable(long nowNs) {
         count--;
-        heardNs = nowNs;
+        progressNs = nowNs;
     }
 
-    /** How long the store has owed an answer; 0 when it owes none. */
-    long silentNs(long nowNs) {
-        return count == 0 ? 0 : nowNs - heardNs;
+    /** How long the store has made no progress with batches in flight; 0 if there are none. */
+    long stallNs(long nowNs) {
+        return count == 0 ? 0 : nowNs - progressNs;
     }
 }

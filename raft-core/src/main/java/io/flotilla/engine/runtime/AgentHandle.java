@@ -3,7 +3,6 @@ package io.flotilla.engine.runtime;
 /** Wakes an agent. Does nothing until the agent is started. */
 @FunctionalInterface
 public interface AgentHandle {
-    /** Wakes nobody. */
     AgentHandle NONE = () -> {};
 
     void wake();

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ApplyPool {
     private static final Logger LOG = LoggerFactory.getLogger(ApplyPool.class);
-    /** Pieces of work that wait here: a replica has one of apply at a time, the rest are lookups and completions. More wait with their step workers. */
+    /** Further tasks are buffered by the step workers. */
     private static final int QUEUE_CAPACITY = 1 << 12;
 
     private final String role;
@@ -36,9 +36,9 @@ public final class ApplyPool {
     private final Clock clock;
     private final ManyToManyConcurrentArrayQueue<Runnable> queue = new ManyToManyConcurrentArrayQueue<>(QUEUE_CAPACITY);
     private final AtomicInteger idle = new AtomicInteger();
-    /** Replaced, never changed; whoever replaces it holds this pool's lock. */
+    /** Copy on write, under this pool's lock. */
     private volatile ApplyWorker[] workers;
-    /** Threads beyond the number configured, because so many hang. */
+    /** The threads that were added in place of stuck ones. */
     private int replaced;
 
     private int started;
@@ -72,12 +72,12 @@ public final class ApplyPool {
         }
     }
 
-    /** Hands over a piece of work; false if the queue is full, or the pool was stopped. Any thread. */
+    /** Queues a task; false if the queue is full or the pool has stopped. Any thread. */
     public boolean offer(Runnable work) {
         if (stopped || !queue.offer(work)) {
             return false;
         }
-        VarHandle.fullFence(); // the work is seen by a worker that goes idle, or that one is seen here
+        VarHandle.fullFence(); // either a worker that goes idle sees the task, or this thread sees that worker
         FlotillaException cause = ended;
         if (cause != null) {
             abandonQueued(cause);
@@ -87,7 +87,10 @@ public final class ApplyPool {
         return true;
     }
 
-    /** Stops the workers; callers of what did not run, or does not return in time, are told {@code cause}. @return false if a thread did not end */
+    /**
+     * Stops the threads, and fails the requests of queued and stuck tasks. Returns false if a thread did not stop in
+     * time.
+     */
     public boolean stop(long timeoutMs, FlotillaException cause) {
         ApplyWorker[] all;
         synchronized (this) {
@@ -119,7 +122,7 @@ public final class ApplyPool {
         }
     }
 
-    /** Work will not run: its callers are told {@code cause}; what only completes callers is done instead. */
+    /** Fails the requests of a task that will not run. A task that only completes futures runs instead. */
     static void abandon(Runnable work, FlotillaException cause) {
         try {
             if (work instanceof GroupWork ofGroup) {
@@ -132,31 +135,31 @@ public final class ApplyPool {
         }
     }
 
-    /** Looks for pieces that have not returned for too long. Called now and then, by step workers. */
+    /** Looks for tasks that have run for too long. Called periodically by step workers. */
     public synchronized void watch(long nowNs) {
         for (ApplyWorker worker : workers) {
             worker.watch(nowNs);
         }
     }
 
-    /** Pieces of work that no thread has taken yet. Any thread. */
+    /** The number of queued tasks. Any thread. */
     public int waiting() {
         return queue.size();
     }
 
-    /** What hangs, in words, a line each. Any thread. */
+    /** Describes each stuck task. Any thread. */
     public List<String> stuck() {
-        List<String> words = new ArrayList<>(0);
+        List<String> text = new ArrayList<>(0);
         for (ApplyWorker worker : workers) {
             String stuck = worker.stuck;
             if (stuck != null) {
-                words.add(stuck);
+                text.add(stuck);
             }
         }
-        return words;
+        return text;
     }
 
-    /** Wakes a worker that is idle; when none is, the busy ones look at the queue before they park. */
+    /** Wakes an idle worker. If there is none, the busy ones check the queue before they park. */
     private void wakeOne() {
         if (idle.get() == 0) {
             return;
@@ -196,18 +199,18 @@ public final class ApplyPool {
 
     /** Runs user code. */
     private final class ApplyWorker implements EngineAgent {
-        private static final int PIECES_PER_TURN = 64;
+        private static final int TASKS_PER_ITERATION = 64;
 
         private final int number;
         private volatile AgentRunner.@Nullable Running running;
         private volatile boolean isIdle;
-        /** The piece that runs now. */
+        /** The running task. */
         private volatile @Nullable Runnable current;
-        /** The piece that hangs, in words. */
+        /** Describes the running task if it is stuck. */
         private volatile @Nullable String stuck;
-        /** Another thread has taken its place: it ends when it comes back. */
+        /** Another thread has replaced it, so it exits when its task returns. */
         private volatile boolean retired;
-        /** The piece that ran at the last look, and since when; of whoever watches. */
+        /** The task that ran at the last check, with its start and progress. Guarded by the pool's lock. */
         private @Nullable Runnable seen;
 
         private long seenNs;
@@ -221,13 +224,13 @@ public final class ApplyPool {
         public int doWork() {
             EngineThreads.enter();
             try {
-                return turn();
+                return runIteration();
             } finally {
                 EngineThreads.leave();
             }
         }
 
-        private int turn() {
+        private int runIteration() {
             if (retired) {
                 leave(this);
                 stop(0);
@@ -235,7 +238,8 @@ public final class ApplyPool {
             }
             int done = poll();
             if (done == 0 && !isIdle && !retired) {
-                // Announce first, look again after: work offered in between is seen here or wakes us.
+                // Mark as idle first, then check again: a task that is offered in between is seen here, or wakes this
+                // worker.
                 setIdle(true);
                 done = poll();
             }
@@ -247,14 +251,14 @@ public final class ApplyPool {
 
         private int poll() {
             int done = 0;
-            while (done < PIECES_PER_TURN && !retired) {
+            while (done < TASKS_PER_ITERATION && !retired) {
                 Runnable work = queue.poll();
                 if (work == null) {
                     break;
                 }
                 setIdle(false);
                 if (!queue.isEmpty()) {
-                    wakeOne(); // this piece may take long or hang; the next need not wait for it
+                    wakeOne(); // this task may hang, and the next need not wait for it
                 }
                 current = work;
                 work.run();
@@ -283,11 +287,11 @@ public final class ApplyPool {
             String whose = now instanceof GroupWork work
                     ? "the state machine of " + work.handle().key()
                     : taskName;
-            String words = "STUCK: " + whose + " has not returned for " + (nowNs - seenNs) / 1_000_000 + " ms (thread "
+            String text = "STUCK: " + whose + " has not returned for " + (nowNs - seenNs) / 1_000_000 + " ms (thread "
                     + roleName() + ")";
-            stuck = words;
+            stuck = text;
             if (now instanceof GroupWork work) {
-                work.handle().publishStuck(words);
+                work.handle().publishStuck(text);
             }
             retired = replace();
             if (retired && now instanceof GroupWork work) {
@@ -295,10 +299,10 @@ public final class ApplyPool {
             }
             LOG.error(
                     "{}; {}",
-                    words,
+                    text,
                     retired ? "started a replacement thread" : "the limit of replacement threads is reached");
             if (current != now) {
-                publishReturn(now); // it came back in between, perhaps before it could see that
+                publishReturn(now); // it returned in the meantime, and may have missed the mark
             }
         }
 

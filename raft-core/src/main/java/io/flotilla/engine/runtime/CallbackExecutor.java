@@ -29,7 +29,7 @@ public final class CallbackExecutor {
     }
 
     public void run(Runnable work) {
-        if (completions.handOver(work)) {
+        if (completions.trySubmit(work)) {
             return;
         }
         if (applyWithStep) {

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * immediately and its group never waits for another. Thread safe.
  */
 public final class SnapshotThreads {
-    /** Without a byte written for so long, a save counts as hanging: a large state may take its time. */
+    /** A snapshot counts as stuck after this long without a written byte. A large state can take long. */
     private static final long STUCK_NS = 600_000_000_000L;
 
     private final ApplyPool pool;
@@ -29,8 +29,8 @@ public final class SnapshotThreads {
         pool.start(by, listener);
     }
 
-    /** Takes a thread for a save and what follows it, until {@link #give}; false if none is free. */
-    public boolean take() {
+    /** Reserves a thread until {@link #release}; false if none is free. */
+    public boolean tryReserve() {
         if (free.getAndDecrement() > 0) {
             return true;
         }
@@ -38,15 +38,15 @@ public final class SnapshotThreads {
         return false;
     }
 
-    /** One that was taken is free. */
-    public void give() {
+    /** Releases a reservation. */
+    public void release() {
         free.incrementAndGet();
     }
 
-    /** Runs something on a thread that was taken. */
+    /** Runs a task on a reserved thread. */
     public void run(Runnable work) {
         if (!pool.offer(work)) {
-            give(); // the host closes, and its replicas with it
+            release(); // the host is closing
         }
     }
 

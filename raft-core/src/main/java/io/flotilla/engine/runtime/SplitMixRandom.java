@@ -13,7 +13,7 @@ public final class SplitMixRandom implements RandomSource {
         state = seed;
     }
 
-    /** A generator whose seed nobody can guess or repeat. */
+    /** A generator with an unpredictable seed. */
     public static SplitMixRandom seededBySystem() {
         return new SplitMixRandom(new SecureRandom().nextLong());
     }

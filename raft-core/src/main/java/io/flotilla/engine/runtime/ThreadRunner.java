@@ -58,7 +58,7 @@ public final class ThreadRunner implements AgentRunner {
                         idle();
                     }
                 }
-            } catch (Throwable e) { // whatever it is: a dead agent must be told of, never silent
+            } catch (Throwable e) { // every failure of an agent must be reported
                 onFailure.onFailure(agent, e);
             } finally {
                 try {
@@ -87,9 +87,8 @@ public final class ThreadRunner implements AgentRunner {
 
         @Override
         public void wake() {
-            // What was handed over before this call must be visible before the state is looked at: queues publish with
-            // release stores,
-            // and without the fence the agent could see NOTIFIED taken back and the queue still empty, and park.
+            // Queues publish with release stores. Without the fence, the agent could clear NOTIFIED, still see an
+            // empty queue, and park.
             VarHandle.fullFence();
             if (state.get() != NOTIFIED && state.getAndSet(NOTIFIED) == PARKED) {
                 LockSupport.unpark(thread);

@@ -2,10 +2,10 @@ package io.flotilla.engine.snapshot;
 
 /** Limits a host's outgoing snapshot traffic to a number of bytes per second. Thread safe. */
 final class SendRate {
-    private static final int PART_BYTES = 256 << 10;
-    private static final int LEAST_PART_BYTES = 4 << 10;
+    private static final int MAX_CHUNK_BYTES = 256 << 10;
+    private static final int MIN_CHUNK_BYTES = 4 << 10;
     /** Chunks are small enough that this many can be sent in a second. */
-    private static final int PARTS_PER_SECOND = 10;
+    private static final int CHUNKS_PER_SECOND = 10;
 
     /** A chunk that is due this soon is sent at once, because step workers check at about this interval. */
     private static final long SLACK_NS = 20_000_000L;
@@ -23,8 +23,8 @@ final class SendRate {
     }
 
     /** The largest chunk. It bounds how long other frames wait on the connection. */
-    int partBytes() {
-        return (int) Math.max(LEAST_PART_BYTES, Math.min(PART_BYTES, bytesPerSecond / PARTS_PER_SECOND));
+    int chunkBytes() {
+        return (int) Math.max(MIN_CHUNK_BYTES, Math.min(MAX_CHUNK_BYTES, bytesPerSecond / CHUNKS_PER_SECOND));
     }
 
     /** Counts a chunk, and returns how long it has to wait. */

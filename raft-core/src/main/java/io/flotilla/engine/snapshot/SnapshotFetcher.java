@@ -33,10 +33,10 @@ public final class SnapshotFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
 
     /** The timeout for one chunk. After it, the transfer waits for the leader's next offer. */
-    private static final long PART_TIMEOUT_NS = 10_000_000_000L;
+    private static final long CHUNK_TIMEOUT_NS = 10_000_000_000L;
 
     /** A transfer that is paused for this long is deleted. */
-    private static final long REST_NS = 600_000_000_000L;
+    private static final long MAX_PAUSE_NS = 600_000_000_000L;
 
     private final SnapshotTransfers transfers;
     private final Inbox inbox;
@@ -66,7 +66,7 @@ public final class SnapshotFetcher {
      */
     public void begin(Replica replica, SnapshotOffer offer, String fromHost) {
         if (!replica.handle().isWitness()) {
-            begin(replica, offer, fromHost, this::askForNext);
+            begin(replica, offer, fromHost, this::requestNextChunk);
         }
     }
 
@@ -96,7 +96,7 @@ public final class SnapshotFetcher {
         if (!groups.isHere(replica)
                 || replica.isInstalling()
                 || (known != null && (known.isInFlight() || known.isBackingOff(timers.nowNs())))
-                || !transfers.taken().take(slotOf(replica), timers.nowNs())) {
+                || !transfers.incoming().take(slotOf(replica), timers.nowNs())) {
             return;
         }
         if (known != null && known.isContinuedBy(replica, offer)) {
@@ -122,25 +122,25 @@ public final class SnapshotFetcher {
         fetch.accept(download);
     }
 
-    private void askForNext(Download download) {
+    private void requestNextChunk(Download download) {
         long received = download.file.received();
         download.replica.handle().publishFetched(received);
         download.replica.overrideStatus("fetching a snapshot from host " + download.fromHost() + ": " + received + " of "
                 + download.offer().length() + " bytes");
-        var unused = ask(download, received).whenComplete((bytes, cause) -> {
+        var unused = requestChunk(download, received).whenComplete((bytes, cause) -> {
             if (bytes != null) {
                 transfers.run(() -> store(download, bytes));
             } else {
-                rest(download, false, "a chunk was not received: " + (cause == null ? "" : cause.getMessage()));
+                pause(download, false, "a chunk was not received: " + (cause == null ? "" : cause.getMessage()));
             }
         });
     }
 
     /** Requests a chunk. The result completes on this worker. */
-    private ChunkRequest ask(Download download, long offset) {
+    private ChunkRequest requestChunk(Download download, long offset) {
         SnapshotOffer offer = download.offer();
         ChunkRequest chunk = new ChunkRequest(
-                offer.groupId(), offer.from(), offer.index(), offer.checksum(), offset, PART_TIMEOUT_NS);
+                offer.groupId(), offer.from(), offer.index(), offer.checksum(), offset, CHUNK_TIMEOUT_NS);
         chunk.start(timers.nowNs());
         router.forward(chunk, download.fromHost(), download.replica.groupUid());
         return chunk;
@@ -164,37 +164,37 @@ public final class SnapshotFetcher {
     public void onStored(Download download, @Nullable IOException failure) {
         Replica replica = download.replica;
         if (byGroup.get(download.offer().groupId()) != download || !groups.isHere(replica)) {
-            forget(download);
+            discard(download);
         } else if (failure != null) {
-            rest(download, true, failure.toString());
+            pause(download, true, failure.toString());
             if (failure instanceof CorruptSnapshotException) {
-                var unused = ask(download, download.offer().length()); // makes the sender verify its file
+                var unused = requestChunk(download, download.offer().length()); // makes the sender verify its file
             }
         } else if (download.file.header() == null) {
             download.onProgress();
             replica.handle().publishSnapshotFailure(null);
-            var unused = transfers.taken().take(slotOf(replica), timers.nowNs());
-            askForNext(download);
+            var unused = transfers.incoming().take(slotOf(replica), timers.nowNs());
+            requestNextChunk(download);
         } else {
-            onWhole(download, download.file.header());
+            onComplete(download, download.file.header());
         }
     }
 
-    private void onWhole(Download download, SnapshotHeader header) {
+    private void onComplete(Download download, SnapshotHeader header) {
         Replica replica = download.replica;
         SnapshotOffer offer = download.offer();
         String mismatch = headerMismatch(replica, offer, header);
         if (mismatch != null) {
             LOG.error("{} received a snapshot that is {}: {}", replica.key(), mismatch, header);
-            rest(download, true, "the snapshot was " + mismatch);
+            pause(download, true, "the snapshot was " + mismatch);
             transfers.run(download.file::discard);
         } else if (replica.failure() != null || !replica.raft().lacks(header.index(), header.term())) {
             // The log caught up during the transfer, and the leader may count on those entries.
-            forget(download);
+            discard(download);
         } else {
             byGroup.remove(offer.groupId());
             replica.handle().publishSnapshotFailure(null);
-            transfers.taken().give(slotOf(replica));
+            transfers.incoming().release(slotOf(replica));
             SnapshotRecord record = new SnapshotRecord(
                     header.groupId(),
                     header.groupUid(),
@@ -218,13 +218,13 @@ public final class SnapshotFetcher {
         return header.index() != offer.index() || header.term() != offer.indexTerm() ? "not the one offered" : null;
     }
 
-    private void rest(Download download, boolean damaged, String why) {
+    private void pause(Download download, boolean damaged, String why) {
         if (byGroup.get(download.offer().groupId()) != download) {
             return;
         }
         Replica replica = download.replica;
         download.pause(damaged, timers.nowNs());
-        transfers.taken().give(slotOf(replica));
+        transfers.incoming().release(slotOf(replica));
         replica.overrideStatus("needs a snapshot; retrying the transfer: " + why);
         replica.handle().publishSnapshotFailure("the snapshot cannot be fetched: " + why);
         LOG.warn("{} snapshot transfer failed and will be retried: {}", replica.key(), why);
@@ -233,8 +233,8 @@ public final class SnapshotFetcher {
     /** Deletes the paused transfers that are too old or no longer needed. */
     public void runHousekeeping() {
         for (Download download : new ArrayList<>(byGroup.values())) {
-            if (!download.isInFlight() && (download.pausedForNs(timers.nowNs()) > REST_NS || !isNeeded(download))) {
-                forget(download);
+            if (!download.isInFlight() && (download.pausedForNs(timers.nowNs()) > MAX_PAUSE_NS || !isNeeded(download))) {
+                discard(download);
                 groups.touchIfHere(download.replica); // a sleeping replica does not refresh its status
             }
         }
@@ -248,9 +248,9 @@ public final class SnapshotFetcher {
                         .lacks(download.offer().index(), download.offer().indexTerm());
     }
 
-    private void forget(Download download) {
+    private void discard(Download download) {
         if (byGroup.remove(download.offer().groupId(), download)) {
-            transfers.taken().give(slotOf(download.replica));
+            transfers.incoming().release(slotOf(download.replica));
             download.replica.overrideStatus(null);
             download.replica.handle().publishSnapshotFailure(null);
         }

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotScheduler.class);
 
-    private final SnapshotThreads saveThreads;
+    private final SnapshotThreads threads;
     private final SnapshotStorage snapshotStorage;
     private final Inbox inbox;
     private final ActiveReplicas groups;
@@ -45,13 +45,13 @@ public final class SnapshotScheduler {
     private final ArrayDeque<String> obsoleteFiles = new ArrayDeque<>(1);
 
     public SnapshotScheduler(
-            SnapshotThreads saveThreads,
+            SnapshotThreads threads,
             SnapshotStorage snapshotStorage,
             Inbox inbox,
             ActiveReplicas groups,
             PendingWrites writes,
             Counters counters) {
-        this.saveThreads = saveThreads;
+        this.threads = threads;
         this.snapshotStorage = snapshotStorage;
         this.inbox = inbox;
         this.groups = groups;
@@ -60,8 +60,8 @@ public final class SnapshotScheduler {
     }
 
     /** Reserves a thread for the replica. If none is free, returns false, and the replica is processed again later. */
-    public boolean takeThread(Replica replica) {
-        if (saveThreads.take()) {
+    public boolean tryReserveThread(Replica replica) {
+        if (threads.tryReserve()) {
             replica.setListed(WorkList.SNAPSHOT, false);
             return true;
         }
@@ -72,7 +72,7 @@ public final class SnapshotScheduler {
     }
 
     public void begin(SnapshotTask task) {
-        saveThreads.run(new SnapshotWork(task, saveThreads, inbox));
+        threads.run(new SnapshotWork(task, threads, inbox));
     }
 
     /** The state is captured, so updates can continue. */
@@ -123,7 +123,7 @@ public final class SnapshotScheduler {
     private void end(SnapshotWork work, @Nullable String obsolete) {
         if (obsolete == null) {
             work.releaseThread();
-            onRoom();
+            onThreadFreed();
             return;
         }
         deleteThen(obsolete, work::releaseThread);
@@ -136,13 +136,13 @@ public final class SnapshotScheduler {
     }
 
     private void deleteNext() {
-        if (!obsoleteFiles.isEmpty() && saveThreads.take()) {
-            deleteThen(obsoleteFiles.remove(), saveThreads::give);
+        if (!obsoleteFiles.isEmpty() && threads.tryReserve()) {
+            deleteThen(obsoleteFiles.remove(), threads::release);
         }
     }
 
     private void deleteThen(String obsolete, Runnable releaseThread) {
-        saveThreads.run(() -> {
+        threads.run(() -> {
             try {
                 snapshotStorage.delete(obsolete);
             } catch (IOException | RuntimeException e) {
@@ -159,7 +159,7 @@ public final class SnapshotScheduler {
     /**
      * A thread may be free, so the first idle replica in the queue tries again. Busy ones retry when their task ends.
      */
-    public void onRoom() {
+    public void onThreadFreed() {
         deleteNext();
         for (Replica replica = waiting.poll(); replica != null; replica = waiting.poll()) {
             // Skip a replica that has taken a thread since it was queued, or the rest would wait for the next period.

@@ -28,7 +28,7 @@ public final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
 
     /** How long a paused transfer keeps its file open. */
-    private static final long REST_NS = 60_000_000_000L;
+    private static final long MAX_PAUSE_NS = 60_000_000_000L;
 
     /** After its last chunk, a receiver has this long to install the snapshot before it is offered another. */
     private static final long INSTALL_NS = 5_000_000_000L;
@@ -90,7 +90,7 @@ public final class SnapshotSender {
      * asking.
      */
     public boolean mayOffer(Replica replica, String toHost) {
-        return transfers.sent().take(slotOf(replica, toHost), timers.nowNs());
+        return transfers.outgoing().take(slotOf(replica, toHost), timers.nowNs());
     }
 
     /** The snapshot that the host has begun to fetch; null for none. */
@@ -109,7 +109,7 @@ public final class SnapshotSender {
         if (upload == null || chunk.offset() < 0) {
             refuse(chunk, toHost, replica.key() + " is not currently offering this snapshot");
         } else if (chunk.offset() >= upload.record.length()) {
-            transfers.run(() -> examine(upload, chunk));
+            transfers.run(() -> verify(upload, chunk));
         } else if (!mayOffer(replica, toHost)) {
             refuse(chunk, toHost, "the host has reached its limit of concurrent snapshot transfers; try again");
         } else {
@@ -117,7 +117,7 @@ public final class SnapshotSender {
             replica.snapshots().onServed(upload.record, timers.nowNs());
             upload.ended = chunk.offset() + length(upload, chunk) == upload.record.length();
             if (upload.ended) {
-                transfers.sent().give(upload.slot());
+                transfers.outgoing().release(upload.slot());
             }
             long waitNs = transfers.rate().waitNs(length(upload, chunk), timers.nowNs());
             if (waitNs == 0) {
@@ -162,7 +162,7 @@ public final class SnapshotSender {
     }
 
     private int length(Upload upload, SnapshotChunk chunk) {
-        return (int) Math.min(transfers.rate().partBytes(), upload.record.length() - chunk.offset());
+        return (int) Math.min(transfers.rate().chunkBytes(), upload.record.length() - chunk.offset());
     }
 
     /** Runs on a file I/O thread. */
@@ -181,7 +181,7 @@ public final class SnapshotSender {
      * The receiver found the snapshot damaged, although frames have checksums. Verifies the local file, which a
      * restart may need.
      */
-    private void examine(Upload upload, SnapshotChunk chunk) {
+    private void verify(Upload upload, SnapshotChunk chunk) {
         try {
             upload.file.verify(upload.record.checksum());
         } catch (IOException | RuntimeException e) {
@@ -230,7 +230,7 @@ public final class SnapshotSender {
     /** Closes the files of transfers that have timed out, or whose replica has stopped. */
     public void runHousekeeping() {
         for (Upload upload : new ArrayList<>(uploads)) {
-            if (timers.nowNs() - upload.usedNs > REST_NS || !groups.isHere(upload.replica)) {
+            if (timers.nowNs() - upload.usedNs > MAX_PAUSE_NS || !groups.isHere(upload.replica)) {
                 end(upload);
             }
         }
@@ -238,7 +238,7 @@ public final class SnapshotSender {
 
     private void end(Upload upload) {
         uploads.remove(upload);
-        transfers.sent().give(upload.slot());
+        transfers.outgoing().release(upload.slot());
         transfers.run(upload.file::close);
     }
 

@@ -17,16 +17,16 @@ public final class SnapshotTransfers {
     private static final long STUCK_NS = 600_000_000_000L;
 
     private final SnapshotStorage storage;
-    private final TransferSlots sent;
-    private final TransferSlots taken;
+    private final TransferSlots outgoing;
+    private final TransferSlots incoming;
     private final SendRate rate;
     private final ApplyPool files;
     private final ApplyPool recoveries;
 
     public SnapshotTransfers(SnapshotLimits limits, SnapshotStorage storage, Clock clock) {
         this.storage = storage;
-        this.sent = new TransferSlots(limits.sent());
-        this.taken = new TransferSlots(limits.taken());
+        this.outgoing = new TransferSlots(limits.sent());
+        this.incoming = new TransferSlots(limits.taken());
         this.rate = new SendRate(limits.bytesPerSecond());
         // One more thread than can be busy verifying received files, so that chunks are still sent.
         this.files = new ApplyPool("transfer", limits.taken() + 1, STUCK_NS, clock);
@@ -37,12 +37,12 @@ public final class SnapshotTransfers {
         return storage;
     }
 
-    TransferSlots sent() {
-        return sent;
+    TransferSlots outgoing() {
+        return outgoing;
     }
 
-    TransferSlots taken() {
-        return taken;
+    TransferSlots incoming() {
+        return incoming;
     }
 
     SendRate rate() {
@@ -72,9 +72,9 @@ public final class SnapshotTransfers {
 
     /** Describes each task that hangs. */
     public List<String> stuck() {
-        List<String> words = files.stuck();
-        words.addAll(recoveries.stuck());
-        return words;
+        List<String> text = files.stuck();
+        text.addAll(recoveries.stuck());
+        return text;
     }
 
     public boolean stop(long timeoutMs, FlotillaException cause) {

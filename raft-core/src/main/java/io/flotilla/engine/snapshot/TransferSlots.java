@@ -10,11 +10,11 @@ import java.util.Map;
  */
 final class TransferSlots {
     /** Longer than the timeout for one chunk. */
-    private static final long PATIENCE_NS = 15_000_000_000L;
+    private static final long EVICTION_TIMEOUT_NS = 15_000_000_000L;
 
     private final int count;
     /** The time of each transfer's last call, in order of arrival. */
-    private final Map<String, Long> line = new LinkedHashMap<>();
+    private final Map<String, Long> queue = new LinkedHashMap<>();
 
     TransferSlots(int count) {
         this.count = count;
@@ -22,14 +22,14 @@ final class TransferSlots {
 
     /** Whether that transfer may start or continue. */
     synchronized boolean take(String transfer, long nowNs) {
-        line.put(transfer, nowNs); // keeps its position
+        queue.put(transfer, nowNs); // keeps its position
         int place = 0;
-        for (Iterator<Map.Entry<String, Long>> all = line.entrySet().iterator(); place < count && all.hasNext(); ) {
+        for (Iterator<Map.Entry<String, Long>> all = queue.entrySet().iterator(); place < count && all.hasNext(); ) {
             Map.Entry<String, Long> next = all.next();
             if (next.getKey().equals(transfer)) {
                 return true;
             }
-            if (nowNs - next.getValue() > PATIENCE_NS) {
+            if (nowNs - next.getValue() > EVICTION_TIMEOUT_NS) {
                 all.remove();
             } else {
                 place++;
@@ -39,7 +39,7 @@ final class TransferSlots {
     }
 
     /** The transfer has finished or was abandoned. */
-    synchronized void give(String transfer) {
-        line.remove(transfer);
+    synchronized void release(String transfer) {
+        queue.remove(transfer);
     }
 }

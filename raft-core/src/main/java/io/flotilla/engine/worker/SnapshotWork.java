@@ -45,7 +45,7 @@ public final class SnapshotWork implements GroupWork {
     @Override
     public void releaseThread() {
         if (threadReleased.compareAndSet(false, true)) {
-            threads.give();
+            threads.release();
         }
     }
 

@@ -192,10 +192,10 @@ class AddressBookTest {
 
     @Test
     void strangersAreCalledBackUpToABound() {
-        for (int i = 0; i <= AddressBook.MAX_STRANGERS; i++) {
+        for (int i = 0; i <= AddressBook.MAX_UNKNOWN_HOSTS; i++) {
             met("stranger" + i, "there:" + (i + 1));
         }
-        assertThat(transport.last()).hasSize(AddressBook.MAX_STRANGERS + 1);
+        assertThat(transport.last()).hasSize(AddressBook.MAX_UNKNOWN_HOSTS + 1);
         assertThat(met("h2", "said:2")).as("whom somebody has named").isTrue();
     }
 

@@ -11,26 +11,26 @@ class PeerIncarnationsTest {
 
     @Test
     void aPinOnItsWayIsKnownAndDoesNotCount() {
-        assertThat(pins.begin("h2", 5)).isTrue();
-        assertThat(pins.begin("h2", 6)).as("one pin for a host").isFalse();
+        assertThat(pins.beginPin("h2", 5)).isTrue();
+        assertThat(pins.beginPin("h2", 6)).as("one pin for a host").isFalse();
         assertThat(pins.known("h2")).isEqualTo(5);
         assertThat(pins.isPinned("h2")).isFalse();
         assertThat(pins.durablePin("h2")).isNull();
-        pins.durable("h2", 5);
+        pins.onPinDurable("h2", 5);
         assertThat(pins.isPinned("h2")).isTrue();
-        assertThat(pins.begin("h2", 6)).isFalse();
+        assertThat(pins.beginPin("h2", 6)).isFalse();
         assertThat(pins.known("h2")).isEqualTo(5);
     }
 
     @Test
     void whoHasPinnedOurPresentStoreIsNotMissing() {
-        assertThat(pins.wasPinnedBy("h2", 6)).as("another incarnation of ours").isFalse();
-        pins.pinnedByDurable("h2", 6);
+        assertThat(pins.isNewlyPinnedBy("h2", 6)).as("another incarnation of ours").isFalse();
+        pins.onPinnedByDurable("h2", 6);
         assertThat(pins.missing(List.of("h2", "h3"))).containsExactly("h2", "h3");
-        assertThat(pins.wasPinnedBy("h2", 7)).isTrue();
+        assertThat(pins.isNewlyPinnedBy("h2", 7)).isTrue();
         assertThat(pins.missing(List.of("h2"))).as("not durable yet").containsExactly("h2");
-        pins.pinnedByDurable("h2", 7);
-        assertThat(pins.wasPinnedBy("h2", 7)).as("no news").isFalse();
+        pins.onPinnedByDurable("h2", 7);
+        assertThat(pins.isNewlyPinnedBy("h2", 7)).as("no news").isFalse();
         assertThat(pins.missing(List.of("h2", "h3"))).containsExactly("h3");
     }
 }

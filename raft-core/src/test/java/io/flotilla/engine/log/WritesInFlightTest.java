@@ -10,22 +10,22 @@ class WritesInFlightTest {
 
     @Test
     void aStoreThatOwesNothingIsNotSilent() {
-        assertThat(writes.silentNs(100)).isZero();
+        assertThat(writes.stallNs(100)).isZero();
         writes.onSubmitted(100);
         writes.onDurable(900);
-        assertThat(writes.silentNs(5_000)).isZero();
+        assertThat(writes.stallNs(5_000)).isZero();
         writes.onSubmitted(6_000);
-        assertThat(writes.silentNs(6_100)).isEqualTo(100);
+        assertThat(writes.stallNs(6_100)).isEqualTo(100);
     }
 
     @Test
     void anAnswerEndsTheSilenceAlsoWhileMoreIsUnderWay() {
         writes.onSubmitted(100);
         writes.onSubmitted(3_000);
-        assertThat(writes.hasRoom()).isFalse();
-        assertThat(writes.silentNs(3_900)).isEqualTo(3_800);
+        assertThat(writes.hasCapacity()).isFalse();
+        assertThat(writes.stallNs(3_900)).isEqualTo(3_800);
         writes.onDurable(4_000);
-        assertThat(writes.hasRoom()).isTrue();
-        assertThat(writes.silentNs(6_000)).isEqualTo(2_000);
+        assertThat(writes.hasCapacity()).isTrue();
+        assertThat(writes.stallNs(6_000)).isEqualTo(2_000);
     }
 }

@@ -10,7 +10,7 @@ class SendRateTest {
     @Test
     void withoutALimitNothingWaits() {
         SendRate rate = new SendRate(Long.MAX_VALUE);
-        assertThat(rate.partBytes()).isEqualTo(256 << 10);
+        assertThat(rate.chunkBytes()).isEqualTo(256 << 10);
         assertThat(rate.waitNs(Integer.MAX_VALUE, 5)).isZero();
         assertThat(rate.waitNs(Integer.MAX_VALUE, 5)).isZero();
     }
@@ -18,7 +18,7 @@ class SendRateTest {
     @Test
     void whatIsSentWaitsForWhatWasSentBefore() {
         SendRate rate = new SendRate(100_000);
-        assertThat(rate.partBytes()).isEqualTo(10_000);
+        assertThat(rate.chunkBytes()).isEqualTo(10_000);
         assertThat(rate.waitNs(10_000, 5)).isZero();
         assertThat(rate.waitNs(10_000, 5)).isEqualTo(SECOND_NS / 10);
         assertThat(rate.waitNs(10_000, 5)).isEqualTo(2 * SECOND_NS / 10);

@@ -16,7 +16,7 @@ class TransferSlotsTest {
         assertThat(slots.take("c", 0)).isFalse();
         assertThat(slots.take("d", 0)).isFalse();
         assertThat(slots.take("a", 1)).isTrue();
-        slots.give("a");
+        slots.release("a");
         assertThat(slots.take("d", 2)).isFalse();
         assertThat(slots.take("a", 2)).isFalse();
         assertThat(slots.take("c", 2)).isTrue();
