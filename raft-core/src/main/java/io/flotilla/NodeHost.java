@@ -304,7 +304,7 @@ public final class NodeHost implements AutoCloseable {
 
     /** Returns a status text for operators: one line per problem, or a single line starting with "ok". */
     public String status() {
-        return host.status.words();
+        return host.status.text();
     }
 
     /** Returns the liveness, readiness and current problems of this host. */

@@ -180,7 +180,8 @@ final class InboundDispatcher implements TransportListener {
 
     private void onMessages(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
         if (!engine.incarnations().isPinned(from) || !engine.rollbackDetector().isTrusted(from)) {
-            framesDropped.incrementAndGet(); // votes and acknowledgements count only once the sender's store is recorded
+            framesDropped
+                    .incrementAndGet(); // votes and acknowledgements count only once the sender's store is recorded
             return;
         }
         @Nullable InboundBatch[] batches = new InboundBatch[workers.count()];

@@ -175,7 +175,8 @@ final class RollbackDetector implements LogWriter.Companion {
         }
         StorePoint before = seen.seen(remote.hostId());
         if (wasCalled && remote.store().isKnown() && !remote.store().canFollow(before)) {
-            throw new HandshakeRefusedException(Reason.STORE_INCARNATION, rollbackMessage(remote.hostId(), hostId, before));
+            throw new HandshakeRefusedException(
+                    Reason.STORE_INCARNATION, rollbackMessage(remote.hostId(), hostId, before));
         }
         if (seen.onHandshake(remote.hostId(), remote.store())) {
             recordPosition(remote.hostId(), remote.store());

@@ -66,7 +66,8 @@ public final class StepWorker implements EngineAgent {
         this.periodic = new PeriodicWork(parts, peerEvents);
     }
 
-    // ---- called by any thread - --------------------------------------------------------------------------------------
+    // ---- called by any thread -
+    // --------------------------------------------------------------------------------------
 
     /** Queues a request, which then always completes. Returns false, and queues nothing, if the inbox is full. */
     public boolean offer(Request request) {
@@ -205,7 +206,7 @@ public final class StepWorker implements EngineAgent {
             parts.counters.onWriteBatch();
         }
         parts.userCode.retry();
-        return groups.anyTouched() ? 1 : 0;
+        return groups.anyTouched() || parts.hibernation.hasLapses() ? 1 : 0;
     }
 
     @Override

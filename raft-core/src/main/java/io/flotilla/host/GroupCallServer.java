@@ -34,7 +34,7 @@ public final class GroupCallServer {
         try {
             long timeoutNs = remainingNs - Math.min(REPLY_MARGIN_NS, remainingNs / 10);
             result = (CompletableFuture<R>) run(groupId, call, timeoutNs);
-        } catch (FlotillaException e) {
+        } catch (RuntimeException e) {
             result = CompletableFuture.failedFuture(e);
         }
         CompletableFuture<R> answer = result.exceptionally(cause -> {

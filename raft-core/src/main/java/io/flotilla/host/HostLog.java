@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 public final class HostLog implements HostListener {
     private static final Logger LOG = LoggerFactory.getLogger("io.flotilla.NodeHost");
     private static final long EVERY_NS = TimeUnit.SECONDS.toNanos(1);
-    /** Elections and restarts take less, and are worth no line. */
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(3);
+    /** Shorter outages, such as elections and restarts, are not logged. */
+    private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(3);
 
     /** The longest that a new replica may wait for its turn without a warning. */
     private static final long START_NS = TimeUnit.SECONDS.toNanos(60);
@@ -109,7 +109,7 @@ public final class HostLog implements HostListener {
         logged.remove(group);
     }
 
-    /** Writes what has gathered, if it is time. */
+    /** Logs the collected changes, if that is due. */
     void write(long nowNs, Map<Long, ReplicaStatus> groups) {
         if (nowNs - lastNs < EVERY_NS) {
             return;
@@ -132,11 +132,11 @@ public final class HostLog implements HostListener {
 
     private void writePauses(long nowNs, Map<Long, ReplicaStatus> groups) {
         SortedSet<Long> waiting = new TreeSet<>();
-        boolean paused = nowNs - startedNs >= PATIENCE_NS + unserved.size() * PAUSE_PER_REPLICA_NS;
+        boolean paused = nowNs - startedNs >= GRACE_NS + unserved.size() * PAUSE_PER_REPLICA_NS;
         long startNs = START_NS + groups.size() * START_PER_REPLICA_NS;
         for (Iterator<Map.Entry<Long, Long>> it = unserved.entrySet().iterator(); it.hasNext(); ) {
             Map.Entry<Long, Long> oldest = it.next();
-            if (nowNs - oldest.getValue() < PATIENCE_NS) {
+            if (nowNs - oldest.getValue() < GRACE_NS) {
                 break;
             }
             // The first elections of many groups are paced. That is no problem as long as they progress.

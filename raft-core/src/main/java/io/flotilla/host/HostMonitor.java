@@ -29,10 +29,10 @@ public final class HostMonitor implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(HostMonitor.class);
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** Who was never connected may just have been started too. */
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(3);
+    /** A peer that has never connected is reported after this long. It may just have been started too. */
+    private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final Long TOLD = Long.MIN_VALUE;
+    private static final Long REPORTED = Long.MIN_VALUE;
 
     private final Engine engine;
     private final Transport transport;
@@ -41,16 +41,16 @@ public final class HostMonitor implements EngineAgent {
     private final HostLog log;
     private final @Nullable HostListener listener;
 
-    /** How each replica stood at the last look, by group. */
-    private final Long2ObjectHashMap<ReplicaStatus> standings = new Long2ObjectHashMap<>();
+    /** The status of each replica at the last poll, by group. */
+    private final Long2ObjectHashMap<ReplicaStatus> statuses = new Long2ObjectHashMap<>();
 
     /** The indexes that were last reported for a replica. */
     private record Reported(long membership, long snapshot, long first) {}
 
     private final Long2ObjectHashMap<Reported> reported = new Long2ObjectHashMap<>();
     private final Set<String> connected = new TreeSet<>();
-    /** Hosts without a connection: since when by {@link Clock#nanoTime}, or {@link #TOLD}. */
-    private final TreeMap<String, Long> apart = new TreeMap<>();
+    /** The disconnected hosts, each with the time of the disconnection, or {@link #REPORTED} once it is reported. */
+    private final TreeMap<String, Long> disconnected = new TreeMap<>();
 
     private boolean isFull;
     private long nextLookNs;
@@ -88,7 +88,7 @@ public final class HostMonitor implements EngineAgent {
             return 0;
         }
         look();
-        log.write(nowNs, standings);
+        log.write(nowNs, statuses);
         nextLookNs = clock.nanoTime() + LOOK_NS;
         return 0;
     }
@@ -109,11 +109,11 @@ public final class HostMonitor implements EngineAgent {
         if (handle == null) {
             reported.remove(group);
             log.onStopped(group);
-            standings.remove(group);
+            statuses.remove(group);
             return;
         }
         ReplicaStatus now = handle.status();
-        @Nullable ReplicaStatus before = standings.put(group, now);
+        @Nullable ReplicaStatus before = statuses.put(group, now);
         log.onStatus(group, now, nextLookNs);
         if (!handle.isDestroyed()) {
             compare(handle, before, now);
@@ -125,17 +125,17 @@ public final class HostMonitor implements EngineAgent {
 
     private void lookAt(String host, Transport.ConnectionInfo connection) {
         if (connection.connected()) {
-            apart.remove(host);
+            disconnected.remove(host);
             if (connected.add(host)) {
                 tell(each -> each.onConnected(host));
             }
             return;
         }
-        Long sinceNs = apart.putIfAbsent(host, nextLookNs);
+        Long sinceNs = disconnected.putIfAbsent(host, nextLookNs);
         boolean isLost = connected.remove(host);
-        boolean lasts = sinceNs != null && !sinceNs.equals(TOLD) && nextLookNs - sinceNs >= PATIENCE_NS;
+        boolean lasts = sinceNs != null && !sinceNs.equals(REPORTED) && nextLookNs - sinceNs >= GRACE_NS;
         if (isLost || lasts) {
-            apart.put(host, TOLD);
+            disconnected.put(host, REPORTED);
             tell(each -> each.onDisconnected(host, connection.lastProblem()));
         }
     }
@@ -183,7 +183,7 @@ public final class HostMonitor implements EngineAgent {
         if (listener != null) {
             try {
                 change.accept(listener);
-            } catch (Throwable e) { // whatever the program's code throws: the next change is told all the same
+            } catch (Throwable e) { // a listener that throws still gets the next change
                 LOG.error("the host listener threw an exception", e);
             }
         }

@@ -12,10 +12,10 @@ import java.util.function.Supplier;
 
 /** Computes a host's health and status messages. Thread safe. */
 public final class HostStatus {
-    /** A commit that takes longer is worth a word. */
+    /** A commit that takes longer is reported as a problem. */
     public static final long SLOW_COMMIT_MS = 2_000;
 
-    /** After this long, leaders give up on the store, and the host is not ready. */
+    /** After this long, leaders transfer their leadership, and the host is not ready. */
     private static final long STALLED_COMMIT_MS = 5_000;
 
     private static final String OK = "ok";
@@ -60,7 +60,7 @@ public final class HostStatus {
         return handle.isRemoved() || (handle.status().isReady() && !handle.isStuck());
     }
 
-    public String words() {
+    public String text() {
         List<String> problems = problems();
         return problems.isEmpty()
                 ? "ok: "

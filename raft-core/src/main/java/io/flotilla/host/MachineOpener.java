@@ -36,7 +36,7 @@ public final class MachineOpener {
     private static final Logger LOG = LoggerFactory.getLogger(MachineOpener.class);
 
     private final SnapshotStorage snapshots;
-    /** For files that machines added to their snapshots, while they recover. */
+    /** A directory for the extra files of a snapshot while it is restored. */
     private final Path scratch;
 
     private final int maxSessions;
@@ -52,9 +52,9 @@ public final class MachineOpener {
     /**
      * Blocks; runs user code.
      *
-     * @param snapshot newest on record; null for none
-     * @param stop tells the machine that nobody waits for it any more
-     * @throws FlotillaException.Unavailable saying what is wrong
+     * @param snapshot the newest recorded snapshot; null for none
+     * @param stop lets the state machine see that the start was cancelled
+     * @throws FlotillaException.Unavailable if the state machine cannot be opened or restored
      */
     ReplicaMachine open(
             ReplicaKey key, StateMachineFactory factory, @Nullable SnapshotRecord snapshot, StopSignal stop) {
@@ -78,7 +78,10 @@ public final class MachineOpener {
         }
     }
 
-    /** A machine on disk knows its last command; behind that of a snapshot that it has taken over come entries that are none. */
+    /**
+     * An on-disk state machine reports its last command. A snapshot that it has installed may also cover later
+     * internal entries.
+     */
     static long appliedIndex(long opened, @Nullable SnapshotRecord snapshot) {
         return snapshot != null && opened >= snapshot.commandIndex() ? Math.max(opened, snapshot.index()) : opened;
     }
@@ -145,16 +148,16 @@ public final class MachineOpener {
                 Files.deleteIfExists(file.file());
             }
             Files.deleteIfExists(directory);
-        } catch (IOException e) { // the next recovery writes over it
+        } catch (IOException e) { // the next restore overwrites it
             LOG.warn("cannot delete a file extracted from a snapshot: {}", e.toString());
         }
     }
 
     /**
-     * Refuses a machine with which the replica cannot go on.
+     * Checks that the log can continue from the state machine's state.
      *
-     * @param log terms of the log; null for a replica that never ran
-     * @throws FlotillaException.Unavailable saying what does not fit; the machine is closed
+     * @param log the terms of the log; null for a replica that never ran
+     * @throws FlotillaException.Unavailable if it cannot; the state machine is then closed
      */
     static void requireFit(ReplicaKey key, ReplicaMachine machine, @Nullable TermRuns log) {
         String mismatch = mismatch(machine.appliedIndex(), log);
@@ -177,7 +180,7 @@ public final class MachineOpener {
         return null;
     }
 
-    /** Closes a machine that a replica cannot go on with, and says why. */
+    /** Closes a state machine that cannot be used, and returns the error. */
     static FlotillaException refused(ReplicaKey key, ReplicaMachine machine, String message) {
         close(key, machine::close);
         return unavailable(message, null);
@@ -191,7 +194,7 @@ public final class MachineOpener {
     static void close(ReplicaKey key, AutoCloseable machine) {
         try {
             machine.close();
-        } catch (Throwable e) { // whatever user code throws, its replica has stopped and its host goes on
+        } catch (Throwable e) { // an exception in user code must not affect the host
             LOG.warn("{} cannot close the state machine: {}", key, e.toString());
         }
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaRegistry {
     private final ConcurrentHashMap<Long, ReplicaHandle> byGroup = new ConcurrentHashMap<>();
-    /** The same, in order; guarded by itself. */
+    /** The same replicas, ordered by group id. Guarded by itself. */
     private final TreeMap<Long, ReplicaHandle> inOrder = new TreeMap<>();
 
     private final Object changesLock = new Object();
@@ -46,7 +46,7 @@ public final class ReplicaRegistry {
         onChange(groupId);
     }
 
-    /** Takes a replica out; null if there is none. */
+    /** Removes a replica; null if there is none. */
     @Nullable
     ReplicaHandle remove(long groupId) {
         synchronized (inOrder) {
@@ -56,7 +56,7 @@ public final class ReplicaRegistry {
         }
     }
 
-    /** All of them now, by group id. */
+    /** A copy of all replicas, ordered by group id. */
     public Collection<ReplicaHandle> all() {
         synchronized (inOrder) {
             return new ArrayList<>(inOrder.values());

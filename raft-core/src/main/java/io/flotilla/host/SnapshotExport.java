@@ -70,9 +70,9 @@ public final class SnapshotExport {
     }
 
     /**
-     * Copies the newest snapshot of a replica, which has one. Blocks.
+     * Copies the newest snapshot of a replica, which must have one. Blocks.
      *
-     * @throws FlotillaException.SnapshotFailed if it is damaged or cannot be copied: then {@code target} is as it was
+     * @throws FlotillaException.SnapshotFailed if it is damaged or cannot be copied; {@code target} is then unchanged
      */
     private static SnapshotInfo copyNewest(
             SnapshotStorage storage, ReplicaHandle handle, Path target, boolean linearizable) {
@@ -87,7 +87,7 @@ public final class SnapshotExport {
                 if (record.equals(newer)) {
                     throw failed(handle, e);
                 }
-                record = newer; // it took the place of the one that was to be copied
+                record = newer; // a newer snapshot has replaced the one that was to be copied
             } catch (IOException e) {
                 throw failed(handle, e);
             }

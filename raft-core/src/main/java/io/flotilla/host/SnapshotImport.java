@@ -33,7 +33,7 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
     /**
      * Copies {@code file} into {@code storage}, where it is durable when this returns. Blocks.
      *
-     * @param founding with its founders
+     * @param founding the new group's configuration, with its initial members
      * @throws FlotillaException.BadSnapshot if the file is not a whole snapshot of that group
      * @throws FlotillaException.SnapshotFailed if it cannot be written
      */
@@ -73,7 +73,7 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
                 was.term(),
                 was.commandIndex(),
                 was.kindCode(),
-                new MembershipEntry(1, 1, members)); // where every founding membership stands
+                new MembershipEntry(1, 1, members)); // an initial membership is always entry 1 of term 1
         String name = groupId + "-" + founding.replicaId() + "-" + was.index();
         long length;
         long checksum;

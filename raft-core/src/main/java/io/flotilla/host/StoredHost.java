@@ -34,9 +34,9 @@ public final class StoredHost {
     final NodeHostConfig config;
     private final DirectoryGuard.Guarded directory;
     final LogDb store;
-    /** The store's small records as they are now, by key. */
+    /** The current metadata records, by key. */
     final SortedMap<String, byte[]> records;
-    /** The logs as they are now, by group and replica. */
+    /** The current logs, by group and replica. */
     final SortedMap<ReplicaKey, RecoveredLog> logs = new TreeMap<>(StoredHost::compare);
 
     /** Null for a host that was never started. */
@@ -96,7 +96,7 @@ public final class StoredHost {
         batch.records().add(new RecordWrite(key, RecordCodec.encode(record)));
     }
 
-    /** Whose directory this is; recorded now if it was nobody's. */
+    /** The host's identity. It is created now if the directory is new. */
     HostIdentity identity() {
         HostIdentity known = identity;
         if (known == null) {
@@ -160,7 +160,7 @@ public final class StoredHost {
                 store.close();
             }
         } catch (LogDbException e) {
-            LOG.warn("cannot close the log store: {}", e.getMessage()); // what was saved is durable
+            LOG.warn("cannot close the log store: {}", e.getMessage()); // everything that was written is durable
         }
         try {
             directory.release();

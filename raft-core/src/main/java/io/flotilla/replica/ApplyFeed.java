@@ -32,6 +32,7 @@ final class ApplyFeed {
     private final ReplicaServices services;
     /** Reused; null until it is needed, and while the replica sleeps. */
     private @Nullable ApplyTask reused;
+
     private long applied;
 
     /** The bytes of the blocks that were applied completely since the replica started. */

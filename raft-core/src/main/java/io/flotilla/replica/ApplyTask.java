@@ -146,8 +146,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         ProposalBatch batch = batchOf(index);
         if (batch != null) {
             Proposal proposal = batch.proposal((int) (index - batch.firstIndex()));
-            deferCompletion(
-                    cause == null ? () -> proposal.answer(first) : () -> proposal.completeExceptionally(cause));
+            deferCompletion(cause == null ? () -> proposal.answer(first) : () -> proposal.completeExceptionally(cause));
         }
     }
 

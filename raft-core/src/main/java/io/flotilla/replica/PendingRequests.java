@@ -330,7 +330,8 @@ final class PendingRequests {
     /** Releases the memory of the applied proposals. If the task failed, fails its requests. */
     void onApplied(ApplyTask task, long nowNs) {
         for (int i = 0; i < task.batches.size(); i++) {
-            if (task.batches.get(i).lastIndex() < task.high) { // a batch that spans two tasks is released with the second
+            if (task.batches.get(i).lastIndex()
+                    < task.high) { // a batch that spans two tasks is released with the second
                 handle.release(proposals.onApplied(task.batches.get(i), nowNs));
             }
         }

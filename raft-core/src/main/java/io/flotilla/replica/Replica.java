@@ -135,7 +135,8 @@ public final class Replica extends Scheduled {
         return hostOf(raft.leaderId());
     }
 
-    // ---- inputs ------ -----------------------------------------------------------------------------------------------
+    // ---- inputs ------
+    // -----------------------------------------------------------------------------------------------
 
     /**
      * Whether {@code message} is for this replica and comes from the host of its sender. An unknown sender may have
@@ -520,7 +521,8 @@ public final class Replica extends Scheduled {
         return snapshots.compactionIndex(covered, services.allPeersSupportSnapshotTransfer());
     }
 
-    // ---- scheduling --------- ----------------------------------------------------------------------------------------
+    // ---- scheduling ---------
+    // ----------------------------------------------------------------------------------------
 
     /** Marks the replica as having work in this iteration; false if it was already marked, or is retired. */
     public boolean touch() {

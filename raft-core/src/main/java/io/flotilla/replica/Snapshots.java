@@ -172,7 +172,8 @@ public final class Snapshots {
         all.clear();
     }
 
-    // ---- taking snapshots - ------------------------------------------------------------------------------------------
+    // ---- taking snapshots -
+    // ------------------------------------------------------------------------------------------
 
     /** Counts applied blocks. */
     void onApplied(int count) {

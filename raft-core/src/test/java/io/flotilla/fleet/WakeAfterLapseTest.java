@@ -63,7 +63,9 @@ class WakeAfterLapseTest {
             long withoutLeader = Arrays.stream(ledByH1)
                     .filter(group -> !groups.stage.host("h2").leader(group).isKnown())
                     .count();
-            assertThat(withoutLeader).as("members on h2 that have lost their leader on h1").isZero();
+            assertThat(withoutLeader)
+                    .as("members on h2 that have lost their leader on h1")
+                    .isZero();
         }
     }
 }

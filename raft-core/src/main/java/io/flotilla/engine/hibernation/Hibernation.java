@@ -340,9 +340,13 @@ public final class Hibernation implements SleepPolicy {
 
     private void wakeFor(Replica replica, Message message) {
         if (message.from() == replica.raft().leaderId()) {
+            boolean unsure = replica.sleep().phase == Phase.UNSURE;
             groups.resume(replica);
             if (message instanceof Message.PreVote) {
                 groups.input(replica, new LocalInput.LeaderLost()); // it has restarted or stepped down
+            } else if (unsure && !replica.raft().support().reliesOnPulses()) {
+                // The leader may have seen no lapse, and then sends no heartbeats unless it is asked.
+                send(replica, leaderHost(replica), Sleep.Step.WAKE, 0);
             }
         } else {
             wake(replica);
@@ -477,6 +481,11 @@ public final class Hibernation implements SleepPolicy {
         return lapses.run();
     }
 
+    /** Whether {@link #applyLapses} has work left. */
+    public boolean hasLapses() {
+        return lapses.hasWork();
+    }
+
     /** Ends the support that rests on those pulses, and queues a sleeping replica that relied on them. */
     private void applyLapse(Replica replica, Lapse lapse) {
         if (groups.areManyAwake() && replica.sleep().isAwake()) {
@@ -501,6 +510,7 @@ public final class Hibernation implements SleepPolicy {
     /**
      * Puts a replica to sleep before its idle time is over, so that it renews its support when the pacer admits it. If
      * thousands did so at once, their heartbeats would time out in the queues, and the elections would keep those long.
+     * A leader with a member on an older release stays awake, because that member needs heartbeats.
      */
     private void sleepIfSettled(Replica replica, Lapse lapse) {
         groups.process();
@@ -510,7 +520,8 @@ public final class Hibernation implements SleepPolicy {
                 && isSettled(replica)
                 && allHostsHibernate(replica)
                 && (raft.role() != RoleKind.LEADER
-                        || raft.suspension().partners(member -> false, timers.protocolNowNs()) != null)) {
+                        || (agreements.isPossibleWithAll(replica)
+                                && raft.suspension().partners(member -> false, timers.protocolNowNs()) != null))) {
             groups.suspend(replica, Phase.ASLEEP);
         }
     }

@@ -39,6 +39,10 @@ final class LapseQueue {
         }
     }
 
+    boolean hasWork() {
+        return current != null;
+    }
+
     /** Continues the work, and returns the number of replicas that it looked at. Unless that is 0, more may be left. */
     int run() {
         int count = 0;

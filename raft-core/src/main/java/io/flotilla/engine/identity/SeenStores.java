@@ -92,7 +92,9 @@ public final class SeenStores {
     /** Whether the peer's votes and acknowledgements may count. */
     public synchronized boolean isTrusted(String hostId) {
         Peer peer = peers.get(hostId);
-        return peer == null || !peer.handshakePosition.isKnown() || peer.persisted.isSameOpening(peer.handshakePosition);
+        return peer == null
+                || !peer.handshakePosition.isKnown()
+                || peer.persisted.isSameOpening(peer.handshakePosition);
     }
 
     /** Adds the positions that have advanced within a persisted opening. {@link #onSaved} follows. */

@@ -73,8 +73,8 @@ public final class RequestRouter {
     private static final int MAX_WAITING = 65_536;
     /** With more waiting groups than this, each poll retries the next ones in turn. */
     private static final int GROUPS_PER_POLL = 256;
-    /** For each state. Failing all requests at once would delay the worker's pulses. */
-    private static final int TIMEOUTS_PER_POLL = 2048;
+    /** Queued transfers tend to share a deadline, and failing all at once would delay the worker's pulses. */
+    private static final int TRANSFER_TIMEOUTS_PER_POLL = 2048;
     /** The low bits of a request id name the step worker that awaits the response. */
     private static final int WORKER_BITS = 8;
 
@@ -140,7 +140,7 @@ public final class RequestRouter {
     /** Takes a request that {@link Admission} has let in. */
     public void submit(Request request) {
         if (request instanceof DelayRequest) {
-            enqueue(PAUSED, 0, new Entry(request));
+            failIfRefused(request, tryEnqueue(PAUSED, 0, new Entry(request)));
         } else if (isExpired(request)) {
             userCode.fail(request, Admission.timedOut(request));
         } else if (request instanceof PeerRequest forwarded) {
@@ -179,7 +179,8 @@ public final class RequestRouter {
             awaitReady(replica, ready);
         } else if (request instanceof TransferRequest transfer
                 && !transfers.tryStart(replica, transfer, table.count(TRANSFER_QUEUED) > 0)) {
-            enqueue(TRANSFER_QUEUED, nextTransferPosition++, new Entry(transfer)); // the leader may sleep until then
+            // The leader may sleep until its turn.
+            failIfRefused(request, tryEnqueue(TRANSFER_QUEUED, nextTransferPosition++, new Entry(transfer)));
         } else if (groups.policy().onRequest(replica, request)) {
             deliver(request, replica);
             groups.admission().onRequest(replica);
@@ -293,21 +294,32 @@ public final class RequestRouter {
     }
 
     private void waitForLeader(Request request) {
-        ReplicaHandle handle = request instanceof RoutedRequest ? localHandle(request.groupId()) : null;
-        if (!mayWaitForLeader(request)) {
-            userCode.fail(request, new FlotillaException.NoLeader(request.groupId()));
-        } else if (handle != null && !((RoutedRequest<?>) request).acquirePermit(handle.limit())) {
-            userCode.fail(request, handle.busy());
-        } else {
-            enqueue(WAITING_FOR_LEADER, request.groupId(), new Entry(request, "", handle));
-        }
+        failIfRefused(request, tryWaitForLeader(request));
     }
 
-    private void enqueue(State state, long key, Entry entry) {
-        if (table.count(state) < MAX_WAITING) {
-            table.add(state, key, entry);
-        } else {
-            userCode.fail(entry.request(), RoutingErrors.tooMany(state, MAX_WAITING));
+    /** Returns null, or the reason why the request cannot wait. So do the other {@code try} methods. */
+    private @Nullable FlotillaException tryWaitForLeader(Request request) {
+        if (!mayWaitForLeader(request)) {
+            return new FlotillaException.NoLeader(request.groupId());
+        }
+        ReplicaHandle handle = request instanceof RoutedRequest ? localHandle(request.groupId()) : null;
+        if (handle != null && !((RoutedRequest<?>) request).acquirePermit(handle.limit())) {
+            return handle.busy();
+        }
+        return tryEnqueue(WAITING_FOR_LEADER, request.groupId(), new Entry(request, "", handle));
+    }
+
+    private @Nullable FlotillaException tryEnqueue(State state, long key, Entry entry) {
+        if (table.count(state) >= MAX_WAITING) {
+            return RoutingErrors.tooMany(state, MAX_WAITING);
+        }
+        table.add(state, key, entry);
+        return null;
+    }
+
+    private void failIfRefused(Request request, @Nullable FlotillaException refusal) {
+        if (refusal != null) {
+            userCode.fail(request, refusal);
         }
     }
 
@@ -339,25 +351,25 @@ public final class RequestRouter {
     // ---- looking up the leader --------------------------------------------------------------------------------------
 
     private void lookUpLeader(RoutedRequest<?> request) {
-        if (joinLookup(request)) {
+        FlotillaException refusal = tryWaitForLookup(request);
+        if (refusal == null) {
             onLookup(request.groupId(), lookup.find(request.groupId()));
+        } else {
+            userCode.fail(request, refusal);
         }
     }
 
-    /** Adds the request to those that wait for the lookup of their group. Returns false if it has failed instead. */
-    private boolean joinLookup(RoutedRequest<?> request) {
+    private @Nullable FlotillaException tryWaitForLookup(RoutedRequest<?> request) {
         long groupId = request.groupId();
         if (request.routing() == Routing.LOCAL_ONLY) {
-            userCode.fail(request, new FlotillaException.NoLeader(groupId));
+            return new FlotillaException.NoLeader(groupId);
         } else if (host.destroyed().contains(groupId)) {
-            userCode.fail(request, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
+            return new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
         } else if (!request.acquirePermit(host.remoteLimit())) {
-            userCode.fail(request, RoutingErrors.remoteLimitReached());
-        } else {
-            table.add(LOOKING_UP_LEADER, groupId, new Entry(request));
-            return true;
+            return RoutingErrors.remoteLimitReached();
         }
-        return false;
+        table.add(LOOKING_UP_LEADER, groupId, new Entry(request));
+        return null;
     }
 
     private void onLookup(long groupId, LeaderLookup.Result result) {
@@ -497,18 +509,23 @@ public final class RequestRouter {
             request.reject(cause); // its callback belongs to this worker
         } else if (!RoutingErrors.lacksLeader(request, cause) || !mayWaitForLeader(request) || isExpired(request)) {
             userCode.fail(request, cause);
-        } else if (!needsLookup(request)) {
-            waitForLeader(request);
-        } else if (joinLookup((RoutedRequest<?>) request)) {
-            lookup.findLater(request.groupId());
+        } else {
+            boolean remote = needsLookup(request);
+            FlotillaException refusal =
+                    remote ? tryWaitForLookup((RoutedRequest<?>) request) : tryWaitForLeader(request);
+            if (refusal != null) {
+                userCode.fail(request, refusal instanceof FlotillaException.Busy ? cause : refusal);
+            } else if (remote) {
+                lookup.findLater(request.groupId());
+            }
         }
     }
 
     /** Ends the requests whose deadline has passed, and retries those that wait. Call every few milliseconds. */
     public void poll() {
         for (State state : STATES) {
-            table.takeExpired(state, timers.nowNs(), TIMEOUTS_PER_POLL)
-                    .forEach(entry -> expire(state, entry.request()));
+            int limit = state == TRANSFER_QUEUED ? TRANSFER_TIMEOUTS_PER_POLL : Integer.MAX_VALUE;
+            table.takeExpired(state, timers.nowNs(), limit).forEach(entry -> expire(state, entry.request()));
         }
         retryWaiting();
         pollLookups();

@@ -125,8 +125,8 @@ public final class SnapshotFetcher {
     private void requestNextChunk(Download download) {
         long received = download.file.received();
         download.replica.handle().publishFetched(received);
-        download.replica.overrideStatus("fetching a snapshot from host " + download.fromHost() + ": " + received + " of "
-                + download.offer().length() + " bytes");
+        download.replica.overrideStatus("fetching a snapshot from host " + download.fromHost() + ": " + received
+                + " of " + download.offer().length() + " bytes");
         var unused = requestChunk(download, received).whenComplete((bytes, cause) -> {
             if (bytes != null) {
                 transfers.run(() -> store(download, bytes));
@@ -233,7 +233,8 @@ public final class SnapshotFetcher {
     /** Deletes the paused transfers that are too old or no longer needed. */
     public void runHousekeeping() {
         for (Download download : new ArrayList<>(byGroup.values())) {
-            if (!download.isInFlight() && (download.pausedForNs(timers.nowNs()) > MAX_PAUSE_NS || !isNeeded(download))) {
+            if (!download.isInFlight()
+                    && (download.pausedForNs(timers.nowNs()) > MAX_PAUSE_NS || !isNeeded(download))) {
                 discard(download);
                 groups.touchIfHere(download.replica); // a sleeping replica does not refresh its status
             }

@@ -169,8 +169,8 @@ public final class SnapshotSender {
     private void send(Upload upload, SnapshotChunk chunk) {
         try {
             byte[] bytes = upload.file.read(chunk.offset(), length(upload, chunk));
-            inbox.post(
-                    new WorkerEvent.Response(upload.toHost, new HostResponse.SnapshotChunkOk(chunk.requestId(), bytes)));
+            inbox.post(new WorkerEvent.Response(
+                    upload.toHost, new HostResponse.SnapshotChunkOk(chunk.requestId(), bytes)));
         } catch (IOException | RuntimeException e) {
             onDamaged(upload, e);
             refuse(chunk, upload.toHost, upload.replica.key() + " cannot read its snapshot: " + e);

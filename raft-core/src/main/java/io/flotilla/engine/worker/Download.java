@@ -32,7 +32,11 @@ public final class Download {
     private long pausedSinceNs;
 
     public Download(
-            Replica replica, SnapshotOffer offer, String fromHost, IncomingSnapshot file, @Nullable Download abandoned) {
+            Replica replica,
+            SnapshotOffer offer,
+            String fromHost,
+            IncomingSnapshot file,
+            @Nullable Download abandoned) {
         this.replica = replica;
         this.offer = offer;
         this.fromHost = fromHost;

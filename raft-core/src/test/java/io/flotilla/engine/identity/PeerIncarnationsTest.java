@@ -24,7 +24,9 @@ class PeerIncarnationsTest {
 
     @Test
     void whoHasPinnedOurPresentStoreIsNotMissing() {
-        assertThat(pins.isNewlyPinnedBy("h2", 6)).as("another incarnation of ours").isFalse();
+        assertThat(pins.isNewlyPinnedBy("h2", 6))
+                .as("another incarnation of ours")
+                .isFalse();
         pins.onPinnedByDurable("h2", 6);
         assertThat(pins.missing(List.of("h2", "h3"))).containsExactly("h2", "h3");
         assertThat(pins.isNewlyPinnedBy("h2", 7)).isTrue();

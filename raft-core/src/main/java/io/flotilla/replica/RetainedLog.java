@@ -1,0 +1,47 @@
+package io.flotilla.replica;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides how much of the log stays after a snapshot. Entries that a member lacks are kept up to a limit, so that a
+ * member that lags a little needs no snapshot. Owned by the step worker.
+ */
+final class RetainedLog {
+    /** The limit on the log that is kept only for lagging members. */
+    static final long MAX_BYTES = 32L << 20;
+
+    /** The limit is tracked in this many segments. */
+    private static final int SEGMENTS = 4;
+
+    private static final long SEGMENT_BYTES = MAX_BYTES / SEGMENTS;
+
+    /** A ring with the last index of each of the latest segments; null until the first is full. */
+    private long @Nullable [] segmentEnds;
+
+    private long segments;
+
+    /** The state machine has applied the log up to {@code index}, and {@code bytes} of it since the replica started. */
+    void onApplied(long index, long bytes) {
+        while (bytes / SEGMENT_BYTES > segments) {
+            if (segmentEnds == null) {
+                segmentEnds = new long[SEGMENTS];
+            }
+            segmentEnds[(int) (segments % SEGMENTS)] = index;
+            segments++;
+        }
+    }
+
+    /**
+     * The index up to which the log can be compacted.
+     *
+     * @param covered the last index in the snapshot
+     * @param matchedByAll the last index that every member has
+     * @param snapshotsAreSent whether lagging members can be sent a snapshot; if not, the log is kept until all have
+     *     it
+     */
+    long compactionIndex(long covered, long matchedByAll, boolean snapshotsAreSent) {
+        boolean isFull = snapshotsAreSent && segmentEnds != null && segments >= SEGMENTS;
+        long beyondBound = isFull && segmentEnds != null ? segmentEnds[(int) (segments % SEGMENTS)] : 0;
+        return Math.min(covered, Math.max(matchedByAll, beyondBound));
+    }
+}
