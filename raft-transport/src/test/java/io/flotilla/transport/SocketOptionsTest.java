@@ -1,9 +1,13 @@
 package io.flotilla.transport;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.epoll.EpollChannelOption;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -28,6 +32,27 @@ class SocketOptionsTest {
                 .isEqualTo(1_000);
         assertThat(TransportLimits.DEFAULT.withTimeouts(100, Integer.MAX_VALUE).silenceTimeoutMs())
                 .isEqualTo(Integer.MAX_VALUE);
+    }
+
+    /** A backlog that stays in the socket is invisible to the engine. Netty's default for this allocator is one read. */
+    @Test
+    void onePollReadsSeveralMegabytesOfABacklog() {
+        ServerBootstrap server = new ServerBootstrap();
+        SocketOptions.of(1_000, 0).apply(server);
+        var allocator = (RecvByteBufAllocator)
+                requireNonNull(server.config().childOptions().get(ChannelOption.RECVBUF_ALLOCATOR));
+        var poll = (RecvByteBufAllocator.ExtendedHandle) allocator.newHandle();
+        poll.reset(new EmbeddedChannel().config());
+        long bytes = 0;
+        do {
+            int read = poll.guess();
+            poll.attemptedBytesRead(read);
+            poll.lastBytesRead(read);
+            poll.incMessagesRead(1);
+            bytes += read;
+        } while (poll.continueReading());
+
+        assertThat(bytes).isBetween(2L << 20, 4L << 20);
     }
 
     private static Map<ChannelOption<?>, Object> options(int silenceMs) {
