@@ -146,7 +146,21 @@ public final class Engine {
         this.transfers = new SnapshotTransfers(config.snapshotLimits(), snapshots, clock);
         this.addresses = new AddressBook(
                 config.hostId(), config.advertisedAddress(), transport, config.addresses(), store.records());
-        this.context = new EngineContext(
+        this.context = createContext(config, random, events);
+        workers.create(context);
+        this.dispatcher = new InboundDispatcher(
+                this, new PeerRecords(incarnations, addresses, rollbackDetector, workers), processIncarnation);
+        rollbackDetector.begin(store);
+        transport.start(dispatcher);
+        AgentRunner configured = config.agentRunner();
+        this.threads = configured != null ? configured : new ThreadRunner(clock, "flotilla-" + config.hostId());
+        this.hasApplyThreads = !engine.applyWithStep();
+        startAgents(engine, configured == null);
+    }
+
+    private EngineContext createContext(NodeHostConfig config, RandomSource random, GroupEvents events) {
+        EngineConfig engine = config.engine();
+        return new EngineContext(
                 engine,
                 InternalLimits.of(config.agentRunner()),
                 clock,
@@ -170,15 +184,6 @@ public final class Engine {
                 addresses,
                 destroyed,
                 metrics);
-        workers.create(context);
-        this.dispatcher = new InboundDispatcher(
-                this, new PeerRecords(incarnations, addresses, rollbackDetector, workers), processIncarnation);
-        rollbackDetector.begin(store);
-        transport.start(dispatcher);
-        AgentRunner configured = config.agentRunner();
-        this.threads = configured != null ? configured : new ThreadRunner(clock, "flotilla-" + config.hostId());
-        this.hasApplyThreads = !engine.applyWithStep();
-        startAgents(engine, configured == null);
     }
 
     private void startAgents(EngineConfig config, boolean mayHost) {

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates advertised addresses, {@code host:port} or {@code [v6]:port}. Does not resolve names, so a valid address
  * may be unreachable.
- *
- * @hidden
  */
 public final class AdvertisedAddress {
     /** Longest one in bytes: as long as a name. */

@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The syntax of host ids.
- *
- * @hidden
  */
 public final class HostIds {
     private static final int MAX_LENGTH = 255;

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the engine tells a replica's protocol. Never crosses the wire.
- *
- * @hidden
  */
 public sealed interface LocalInput {
     /** Time has passed: look at the deadlines. Harmless when early. */

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A requested membership change, independent of the membership to which it will be applied.
- *
- * @hidden
  */
 public sealed interface MembershipEdit {
     /** In place of an expected membership index: the change is unconditional. */

@@ -4,8 +4,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A limit on bytes that many groups share, such as those of proposals or of received frames. Thread safe.
- *
- * @hidden
  */
 public final class MemoryBudget {
     private final long limitBytes;

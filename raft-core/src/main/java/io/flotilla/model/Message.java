@@ -8,8 +8,6 @@ import java.util.List;
  *
  * <p>Two kinds differ in when they may leave. An {@link AfterPersist} message tells another replica what this one will remember, so it may
  * leave only when that is durable (thesis §3.8); the rest may go at once. The protocol keeps the two apart by type.
- *
- * @hidden
  */
 public sealed interface Message {
     /** A constant of each record. */

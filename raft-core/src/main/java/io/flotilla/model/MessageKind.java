@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A new kind is a record in {@link Message}, a constant here with the next code, its fields in {@code codec.MessageLayout} and {@code
  * codec.MessageDecoder} and its handler in {@code raft.Role}. What is forgotten does not build: switches over
  * this enum have no {@code default}, and {@code MessageKindTest} goes over all constants.
- *
- * @hidden
  */
 public enum MessageKind {
     PRE_VOTE(1, 56, false),

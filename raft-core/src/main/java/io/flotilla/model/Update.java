@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Order in which to act: send {@link #messages}; hand over {@link #write}; apply up to {@link #applyTo}; complete the rest. Promises are not among {@code
  * messages} before what they promise is durable: the protocol itself holds them until the engine reports {@link LocalInput.Durable}.
- *
- * @hidden
  */
 public final class Update {
     /** Entries that a member needs and that are no longer in memory: {@code [low, high)}, at least one block, about {@code maxBytes}. */

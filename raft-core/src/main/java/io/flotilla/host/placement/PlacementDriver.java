@@ -145,7 +145,7 @@ final class PlacementDriver implements EngineAgent {
     /** A failure in the application's function must not stop placement. */
     private Set<String> preferredHosts(long groupId) {
         try {
-            return Set.copyOf(host.leaderBalancing().preferredHosts().apply(groupId));
+            return new TreeSet<>(host.leaderBalancing().preferredHosts().apply(groupId));
         } catch (Throwable e) { // whatever user code throws
             if (!preferenceFailed) {
                 LOG.warn(
