@@ -4,7 +4,7 @@ import io.flotilla.model.Message.RequestVote;
 import io.flotilla.model.Message.VoteResponse;
 import io.flotilla.raft.Quorum.VoteResult;
 
-/** Stands for election (thesis §3.4). Its own vote counts when it is durable, like everybody's. */
+/** Runs an election (thesis §3.4). Its own vote counts only once it is durable, like any other. */
 final class Candidate extends Contender {
     private final boolean forTransfer;
     private boolean ownVoteCounted;

@@ -4,7 +4,10 @@ import io.flotilla.model.Message.Heartbeat;
 import io.flotilla.model.Message.Replicate;
 import io.flotilla.model.Message.SnapshotOffer;
 
-/** A replica that stands for election, in earnest or by asking first: it knows no leader, and follows one of its term at once. */
+/**
+ * A candidate or pre-candidate. It knows no leader, and becomes a follower as soon as a leader of its term contacts
+ * it.
+ */
 abstract class Contender extends Role {
     private final Tally tally;
 
@@ -13,7 +16,7 @@ abstract class Contender extends Role {
         tally = new Tally(raft.replicas());
     }
 
-    /** Asks every member that votes. */
+    /** Sends a vote or pre-vote request to every voter. */
     abstract void ask();
 
     final Tally tally() {

@@ -1,7 +1,7 @@
 package io.flotilla.raft;
 
 /**
- * Which of this replica's writes exist and which are durable, by writeId alone. Indexes and terms say nothing about it: an
+ * Tracks which of this replica's log writes are durable, by writeId alone. Indexes and terms cannot show that: an
  * index that was overwritten twice may have its first term back while the first write is still in flight.
  */
 final class Durability {
@@ -11,10 +11,10 @@ final class Durability {
     private long durable;
     /** The last write that carried term and vote. */
     private long hardStateWrite;
-    /** Term or vote changed and no write carries it yet. */
+    /** The term or vote has changed, and no write carries the change yet. */
     private boolean hardStateChanged;
 
-    /** @param lastWriteId highest writeId that the store recovered, durable */
+    /** @param lastWriteId the highest writeId that the store recovered; it is durable */
     Durability(long lastWriteId) {
         newest = lastWriteId;
         durable = lastWriteId;
@@ -39,7 +39,7 @@ final class Durability {
         return newest;
     }
 
-    /** Every write up to {@code writeId} is durable. @return false if that was known */
+    /** Marks every write up to {@code writeId} as durable. Returns false if that was already known. */
     boolean report(long writeId) {
         Invariants.check(writeId <= newest, "durable writeId was never issued: reported, newest", writeId, newest);
         if (writeId <= durable) {
@@ -62,7 +62,7 @@ final class Durability {
         return newest;
     }
 
-    /** The write that what is promised about term and vote waits for. */
+    /** The write that must be durable before a message may carry the current term or vote. */
     long hardStateWrite() {
         return hardStateWrite;
     }

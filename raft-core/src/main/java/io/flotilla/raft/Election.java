@@ -5,7 +5,7 @@ import io.flotilla.model.Message.PreVoteResponse;
 import io.flotilla.model.Message.RequestVote;
 import io.flotilla.model.Message.VoteResponse;
 
-/** Beginning elections, and answering those of others: the same in every role. */
+/** Starts elections and answers vote requests. This logic is the same in every role. */
 final class Election {
     private final Raft raft;
 
@@ -14,9 +14,10 @@ final class Election {
     }
 
     /**
-     * Begins an election, by pre-vote when so configured.
+     * Starts an election, with a pre-vote if that is configured.
      *
-     * @param forTransfer the leader asked for it: no pre-vote, and others do not protect the leader (thesis §3.10)
+     * @param forTransfer whether this is a leadership transfer, which skips the pre-vote and overrides the voters'
+     *     leader stickiness (thesis §3.10)
      */
     void campaign(boolean forTransfer) {
         if (raft.role().kind() == RoleKind.LEADER || !raft.canCampaign()) {
@@ -31,8 +32,9 @@ final class Election {
     }
 
     /**
-     * Asks all others for a pre-vote, which changes nothing anywhere. One that may not lead does so when it has heard nobody for an election timeout: it may have been removed while it was away,
-     * and whoever knows that says so to anybody who speaks.
+     * Sends a PreVote to all other members, which changes no state. A replica that may not lead does this after an
+     * election timeout: it may have been removed while it was down, and a member that knows so replies with a removal
+     * notice.
      */
     void ask() {
         raft.timer().restart(raft.nowNs());
@@ -44,7 +46,6 @@ final class Election {
         }
     }
 
-    /** Asks one of them. */
     void ask(long member) {
         raft.outbox()
                 .send(new PreVote(
@@ -77,7 +78,10 @@ final class Election {
         }
     }
 
-    /** Votes or refuses (thesis §3.4, §3.6.1). A learner votes too: it may be a voter that does not know it yet. */
+    /**
+     * Grants or rejects a vote (thesis §3.4, §3.6.1). A learner votes too, because it may not know yet that it was
+     * promoted.
+     */
     void onRequestVote(RequestVote message) {
         if (!message.transfer() && isBoundByLease()) {
             raft.ignore(message, "a leader may still hold a lease");

@@ -2,7 +2,10 @@ package io.flotilla.raft;
 
 import io.flotilla.spi.RandomSource;
 
-/** The silence before an election: drawn anew in [1, 2) times the shortest for every role, so that two rarely fall together (thesis §3.4). */
+/**
+ * The randomized election timeout. Each role change draws a new one in [1, 2) times the minimum, so that split votes
+ * are rare (thesis §3.4).
+ */
 final class ElectionTimer {
     private final long shortestNs;
     private final RandomSource random;
@@ -16,12 +19,11 @@ final class ElectionTimer {
         redraw();
     }
 
-    /** Counts from {@code nowNs} again. */
     void restart(long nowNs) {
         baseNs = nowNs;
     }
 
-    /** Draws another timeout; counts on. */
+    /** Draws a new timeout without restarting the timer. */
     void redraw() {
         timeoutNs = shortestNs + Math.floorMod(random.nextLong(), shortestNs);
     }

@@ -13,7 +13,7 @@ import io.flotilla.model.Message.TimeoutNow;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Takes entries from the leader, and stands for election when it hears none (thesis §3.4, §3.5). */
+/** Accepts entries from the leader, and starts an election when its election timer expires (thesis §3.4, §3.5). */
 class Follower extends Role {
     /** Null until the first read, and while the replica is suspended. */
     private @Nullable ForwardedReads reads;
@@ -48,8 +48,8 @@ class Follower extends Role {
     }
 
     @Override
-    void tell(GaugeSink backlog) {
-        backlog.add("reads_unplaced", reads == null ? 0 : reads.waiting());
+    void tell(GaugeSink gauges) {
+        gauges.add("reads_unplaced", reads == null ? 0 : reads.waiting());
     }
 
     @Override
@@ -97,7 +97,7 @@ class Follower extends Role {
         }
     }
 
-    /** The commit index that it brings is one up to which the leader knows this log to agree. */
+    /** The leader caps a heartbeat's commit index at this replica's match index, so it is safe to commit up to it. */
     @Override
     void onHeartbeat(Heartbeat message) {
         RaftLog log = raft().log();
@@ -121,7 +121,10 @@ class Follower extends Role {
                         message.readSequence()));
     }
 
-    /** What the log holds already is never given up for a snapshot: others may count on it (Ongaro 2014, Figure 5.3). */
+    /**
+     * A snapshot never replaces a log that already has its last entry, because the leader may have counted the later
+     * entries (Ongaro 2014, Figure 5.3).
+     */
     @Override
     void onSnapshotOffer(SnapshotOffer message) {
         raft().heardLeader(message.from());
@@ -130,12 +133,12 @@ class Follower extends Role {
         if (log.lacks(message.index(), message.indexTerm())) {
             raft().update().snapshotOffer = message;
         } else {
-            log.commitTo(message.index()); // what is in a snapshot is committed, and this log has the same
+            log.commitTo(message.index()); // a snapshot holds only committed entries, and this log matches it
             acknowledge(message, log.commit());
         }
     }
 
-    /** Stands for election at once, because its leader wants it to lead (thesis §3.10). */
+    /** Starts an election at once, for a leadership transfer (thesis §3.10). */
     @Override
     void onTimeoutNow(TimeoutNow message) {
         if (!raft().canCampaign() || message.from() != raft().leaderId()) {
@@ -188,7 +191,10 @@ class Follower extends Role {
         return reads;
     }
 
-    /** A leader has everything that is committed (thesis §3.6.3). One that has other entries there, or a log here that went back, is not followed. */
+    /**
+     * Checks leader completeness (thesis §3.6.3). A conflict with a committed entry means that one of the logs was
+     * damaged or rolled back, and is fatal.
+     */
     private void checkCommitted(Replicate message) {
         RaftLog log = raft().log();
         log.checkCommitted(message.previousIndex(), message.previousIndex(), message.previousTerm());
@@ -210,7 +216,7 @@ class Follower extends Role {
                         matchIndex));
     }
 
-    /** Says where the logs could agree: the last entry here that is no newer than what the leader named. */
+    /** Rejects the message with a hint: the last local entry whose term is at most the leader's previous term. */
     private void refuse(Replicate message) {
         RaftLog log = raft().log();
         long hint =

@@ -6,19 +6,20 @@ import io.flotilla.model.Update;
 import org.agrona.collections.LongArrayList;
 
 /**
- * Linearizable reads that a follower asks its leader to place (thesis §6.4). All reads of a round go under one request, which is
- * named by the newest of them; an answer serves every older read too, since the leader confirmed it after they were asked.
+ * Reads for which a follower asks its leader for a read index (thesis §6.4). The reads of one update share a ReadIndex
+ * request, whose id is the newest read id. A response also serves all older reads, because the leader confirmed its
+ * leadership after they arrived.
  */
 final class ForwardedReads {
-    /** More waiting reads than this mean a leader that does not answer: the oldest are given back. */
+    /** More pending reads than this mean that the leader does not answer. The oldest are then dropped. */
     private static final int MAX_WAITING = 4096;
 
-    /** Whoever waits for an answer asks again long before this has passed. */
+    /** Much longer than the interval at which the engine retries a read. */
     private static final long PATIENCE_NS = 2_000_000_000L;
 
     private final Raft raft;
 
-    /** Reads without an answer, rising. */
+    /** Ids of the pending reads, ascending. */
     private final LongArrayList waiting = new LongArrayList(2, 0);
 
     /** Newest read that the leader was asked for. */
@@ -26,14 +27,14 @@ final class ForwardedReads {
 
     private boolean unsent;
 
-    /** When the newest of them came. */
+    /** When the newest read arrived. */
     private long newestAtNs;
 
     ForwardedReads(Raft raft) {
         this.raft = raft;
     }
 
-    /** A read waits; it is given back at once when no leader is known. */
+    /** Adds a read, or drops it at once if no leader is known. */
     void add(long readId) {
         if (raft.leaderId() == 0) {
             raft.update().dropRead(readId);
@@ -48,7 +49,7 @@ final class ForwardedReads {
         unsent = true;
     }
 
-    /** Gives back what nobody can be waiting for any more: its answer was lost, and its callers have gone. */
+    /** Drops the pending reads once the newest has timed out: the response was lost, and no caller still waits. */
     void giveBackForgotten() {
         if (!waiting.isEmpty() && raft.nowNs() - newestAtNs > PATIENCE_NS) {
             drop();
@@ -69,7 +70,7 @@ final class ForwardedReads {
         return unsent;
     }
 
-    /** Asks for all reads of this round at once. */
+    /** Sends one ReadIndex request for all reads added since the last one. */
     void send() {
         if (unsent) {
             unsent = false;
@@ -80,7 +81,10 @@ final class ForwardedReads {
         }
     }
 
-    /** The leader has placed all reads up to the answer's, or refused them. An earlier incarnation of this replica may have asked too. */
+    /**
+     * Serves or drops all reads up to the response's request id. The response may be for a previous run of this
+     * replica.
+     */
     void answered(ReadIndexResponse message) {
         if (message.requestId() > asked) {
             raft.ignore(message, "no matching ReadIndex request");
@@ -98,7 +102,7 @@ final class ForwardedReads {
         removeFirst(count);
     }
 
-    /** Gives all back. */
+    /** Drops all pending reads. */
     void drop() {
         for (int i = 0; i < waiting.size(); i++) {
             raft.update().dropRead(waiting.getLong(i));

@@ -1,12 +1,12 @@
 package io.flotilla.raft;
 
-/** Takes what waits somewhere, by name. Of the same name there may be more: it adds up. */
+/** Collects gauges of pending work. Values with the same name are summed. */
 @FunctionalInterface
 public interface GaugeSink {
     /**
-     * So much of it waits.
+     * Adds to a gauge.
      *
-     * @param amount 0 for nothing; a count, or bytes where the name says so
+     * @param amount a count, or bytes if the name says so
      */
-    void add(String what, long amount);
+    void add(String name, long amount);
 }

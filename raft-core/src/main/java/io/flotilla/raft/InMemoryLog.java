@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The end of the log that is in memory: consecutive blocks, each with the write that carries it.
+ * The in-memory tail of the log: consecutive blocks, each with the write that carries it.
  *
  * <pre>
  *      idle (not waited for)      durable          written         unwritten
@@ -13,8 +13,7 @@ import java.util.List;
  *   firstIndex()                            durableIndex()                   lastIndex
  * </pre>
  *
- * <p>A write replaces everything from its first index on, so writeIds never fall along the log: what is durable is always
- * a prefix. Idle blocks are kept only for members slightly behind.
+ * <p>A write replaces everything from its first index on, so writeIds never decrease along the log, and the durable blocks are always a prefix. Idle blocks are kept only for followers that lag slightly.
  */
 final class InMemoryLog {
     private static final int INITIAL_BLOCKS = 2;
@@ -23,18 +22,18 @@ final class InMemoryLog {
 
     private final long groupUid;
     private EntryBlock[] blocks = NO_BLOCKS;
-    /** The write that carries the block in the same place; meaningless for unwritten ones. */
+    /** The id of the write that carries the block at the same position. Undefined for unwritten blocks. */
     private long[] writeIds = NO_WRITES;
 
-    /** Where the first block is; blocks are in [head, end). */
+    /** The blocks are at positions [head, end). */
     private int head;
 
     private int end;
-    /** Blocks in [head, idle) are durable, and applied or so many that they are applied from the store. */
+    /** Blocks in [head, idle) are durable, and are either applied or will be read back from the store to be applied. */
     private int idle;
 
     private long idleBytes;
-    /** Of all blocks. */
+    /** The size of all blocks. */
     private long bytes;
 
     /** Blocks in [head, durable) are durable. */
@@ -67,7 +66,6 @@ final class InMemoryLog {
         return bytes - idleBytes;
     }
 
-    /** Bytes of all blocks. */
     long bytes() {
         return bytes;
     }
@@ -93,7 +91,7 @@ final class InMemoryLog {
         nextIndex = block.lastIndex() + 1;
     }
 
-    /** Forgets everything from {@code index} on; a block that is cut keeps the write that carries it. */
+    /** Removes everything from {@code index} on. A block that is cut keeps its writeId. */
     void truncateFrom(long index) {
         int kept = index < nextIndex && index > firstIndex()
                 ? positionOf(index - 1) + 1
@@ -116,7 +114,7 @@ final class InMemoryLog {
         Invariants.check(idle <= end, "applied entries were truncated at", index, idle);
     }
 
-    /** The unwritten blocks, which from now on are carried by {@code writeId}. */
+    /** Returns the unwritten blocks, and assigns them to {@code writeId}. */
     List<EntryBlock> takeUnwritten(long writeId) {
         List<EntryBlock> taken = written == end
                 ? List.of()
@@ -140,13 +138,13 @@ final class InMemoryLog {
     }
 
     /**
-     * Forgets idle blocks: those that nobody needs, and the oldest when there are too many.
+     * Evicts idle blocks that no member needs, and the oldest ones beyond {@code keepBytes}.
      *
      * @param appliedIndex blocks up to here are applied
-     * @param neededFrom lowest index that some member may still ask for
+     * @param neededFrom the lowest index that a member may still need
      * @param keepBytes how many bytes of idle blocks may stay
-     * @param applyTo blocks up to here are durable and committed: when more than {@code waitingBytes} of them wait to be applied,
-     *     the oldest go, and whoever applies reads them from the store
+     * @param applyTo blocks up to here are durable and committed. If unapplied blocks exceed {@code waitingBytes}, the
+     *     oldest of these become idle, and can be read from the store to be applied
      */
     void trim(long appliedIndex, long neededFrom, long keepBytes, long applyTo, long waitingBytes) {
         trimIdle(appliedIndex, neededFrom, keepBytes);
@@ -199,8 +197,8 @@ final class InMemoryLog {
     }
 
     /**
-     * Blocks from exactly {@code low} on, whole ones but for the first, at least one and no more than {@code maxBytes} if
-     * there is a choice. {@code low} must be here.
+     * Returns blocks from exactly {@code low} on, which must be in memory. Only the first may be sliced. There is at
+     * least one, and more only within {@code maxBytes}.
      */
     List<EntryBlock> from(long low, int maxBytes) {
         int position = positionOf(low);

@@ -1,6 +1,9 @@
 package io.flotilla.raft;
 
-/** The window of one member: Replicate messages sent and not acknowledged, oldest first. Grows to its limit only when used. */
+/**
+ * The flow-control window of one member: unacknowledged Replicate (AppendEntries) messages, oldest first. It grows on
+ * demand.
+ */
 final class Inflights {
     private static final int INITIAL = 2;
     private static final long[] NO_INDEXES = {};

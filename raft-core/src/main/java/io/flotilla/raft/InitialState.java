@@ -7,23 +7,24 @@ import io.flotilla.model.TermRuns;
 import java.util.List;
 
 /**
- * Where one replica's protocol begins: what its log store recovered. Everything in it is durable.
+ * The durable state that a replica starts from, as recovered by its log store.
  *
  * @param hardState term, vote, commit hint
- * @param terms terms and range of the durable log; the protocol takes it over
+ * @param terms terms and index range of the durable log; the protocol takes ownership
  * @param lastWriteId highest writeId of the durable log; the next is one more
- * @param memberships those that the log's end can still be cut back to, ascending by index; the last is in force; at least one
- * @param appliedIndex what the state machine holds already; commit starts at no less
+ * @param memberships the memberships that a log truncation could still restore, ascending by index; the last is
+ *     current; at least one
+ * @param appliedIndex the state machine's applied index, a lower bound for the commit index
  */
 public record InitialState(
         HardState hardState, TermRuns terms, long lastWriteId, List<MembershipEntry> memberships, long appliedIndex) {
-    /** A log whose membership was there before its first entry. */
+    /** For a log that has only its bootstrap membership. */
     public InitialState(
             HardState hardState, TermRuns terms, long lastWriteId, Membership membership, long appliedIndex) {
         this(hardState, terms, lastWriteId, List.of(new MembershipEntry(0, 0, membership)), appliedIndex);
     }
 
-    /** The same log under a state machine that holds up to {@code index}. */
+    /** Returns a copy with another applied index. */
     public InitialState withAppliedIndex(long index) {
         return new InitialState(hardState, terms, lastWriteId, memberships, index);
     }

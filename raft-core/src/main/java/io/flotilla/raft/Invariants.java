@@ -1,10 +1,12 @@
 package io.flotilla.raft;
 
-/** Checks of what must hold, in production too. A failed check is a {@link ProtocolError}: the replica stops taking part. */
+/**
+ * Invariant checks, which also run in production. A violation throws {@link ProtocolError}, which stops the replica.
+ */
 final class Invariants {
     private Invariants() {}
 
-    /** Checks a condition between two numbers; both are told when it does not hold. */
+    /** Throws unless {@code holds}. The message includes both numbers. */
     static void check(boolean holds, String what, long left, long right) {
         if (!holds) {
             throw new ProtocolError(what + ": " + left + ", " + right);
@@ -12,7 +14,7 @@ final class Invariants {
     }
 
     /**
-     * The pointers into one log, after every round.
+     * Checks the order of the log's indexes, after every flush.
      *
      * <pre>
      *   first - 1 ≤ applied ≤ commit ≤ last       durable ≤ last       term of last ≤ term       applyTo ≤ commit, durable

@@ -16,16 +16,20 @@ import io.flotilla.model.Message.TimeoutNow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads one term: appends proposals, replicates, commits by counting, serves reads, and goes when it hears no quorum. Never
- * overwrites its own log (thesis §3.3, Leader Append-Only). Sends at the end of a round, so that what came together leaves together.
+ * The leader of one term. It appends proposals, replicates and commits them, serves reads, and steps down when it
+ * loses its quorum. It never overwrites its own log (thesis §3.3, Leader Append-Only). It sends only in {@link
+ * #flush}, so that messages are batched.
  */
 final class Leader extends Role {
     private static final byte[] NOTHING = {};
 
-    /** For so many reads the first answer is worth the questions that the others answer in vain. */
+    /**
+     * A ReadIndex round with this many callers queries all voters, because the lower latency is worth the extra
+     * messages.
+     */
     private static final int MANY_READS = 8;
 
-    /** So long a read waits for the voters that were asked before others are asked as well. */
+    /** How long a ReadIndex round waits for the chosen voters before it queries all of them. */
     private static final long READ_PATIENCE_NS = 5_000_000L;
 
     private final RaftLog log;
@@ -34,23 +38,23 @@ final class Leader extends Role {
     private final ReadVoters readVoters;
     private final MembershipChange change;
     private final LeaderLease lease;
-    /** Something happened in this round that {@link #flush} has to look at. */
+    /** Whether {@link #flush} has work. */
     private boolean work = true;
     /** An index may have reached a quorum. */
     private boolean counting;
-    /** When a quorum must have been heard since the last look. */
+    /** When the next quorum check is due. */
     private long quorumDeadlineNs;
 
-    /** Its supporters are a quorum. */
+    /** Whether this leader and its supporters form a quorum. See {@link Support}. */
     private boolean supported;
 
     /** A read on another replica may wait for entries up to here. */
     private long remoteReadIndex;
 
     private boolean timeoutNowSent;
-    /** Members have left with the newest membership, and are told once it is committed. */
+    /** The newest membership may have removed members. They are notified once it is committed. */
     private boolean removalNoticePending;
-    /** The membership in force is not the last one of its change, or leaves this leader out. */
+    /** Whether a membership change is in progress, or this leader is not a voter of the current membership. */
     private boolean changing;
 
     Leader(Raft raft) {
@@ -76,13 +80,16 @@ final class Leader extends Role {
         return RoleKind.LEADER;
     }
 
-    /** Opens the term: earlier entries commit with this one, and only with one of this term (thesis §3.6.2, Figure 3.7). */
+    /**
+     * Appends the term's no-op entry. Entries of earlier terms commit only with one of this term (thesis §3.6.2,
+     * Figure 3.7).
+     */
     void appendEmpty() {
         append(EntryBlockBuilder.single(
                 EntryKind.EMPTY, NOTHING, log.lastIndex() + 1, raft().term(), raft().groupUid()));
     }
 
-    /** True if a proposal would be taken: not while leadership is handed over (thesis §3.10). */
+    /** False during a leadership transfer (thesis §3.10), and once the group is destroyed. */
     boolean canPropose() {
         return raft().transferTarget() == 0 && !raft().membership().features().destroyed();
     }
@@ -99,7 +106,9 @@ final class Leader extends Role {
         return log.termAt(log.commit()) == raft().term();
     }
 
-    /** True if every member has everything and knows it, and nothing is under way: only silence is left to break. */
+    /**
+     * Whether the group is idle: nothing is pending, and every member has the whole log and was sent the commit index.
+     */
     boolean isQuiet() {
         return hasNothingPending() && replication.isEveryoneUpToDate();
     }
@@ -110,9 +119,9 @@ final class Leader extends Role {
     }
 
     @Override
-    void tell(GaugeSink backlog) {
-        backlog.add("reads_unplaced", reads.waiting());
-        replication.tell(backlog);
+    void tell(GaugeSink gauges) {
+        gauges.add("reads_unplaced", reads.waiting());
+        replication.tell(gauges);
     }
 
     Replication replication() {
@@ -140,7 +149,10 @@ final class Leader extends Role {
         return raft().config().checkQuorum() && !supported ? quorumDeadlineNs : Long.MAX_VALUE;
     }
 
-    /** A leader that heard no quorum for an election timeout goes: another may lead already (thesis §6.2). */
+    /**
+     * CheckQuorum: steps down if no quorum has responded for an election timeout, because another leader may exist
+     * (thesis §6.2).
+     */
     @Override
     void onTick() {
         work = true;
@@ -181,8 +193,8 @@ final class Leader extends Role {
             raft().becomeFollower(raft().term(), 0);
         } else if (input instanceof LocalInput.Reconfigure reconfigure) {
             append(change.begin(reconfigure));
-        } else if (input instanceof LocalInput.StoresKnown met) {
-            append(change.stores(met.stores()));
+        } else if (input instanceof LocalInput.StoresKnown known) {
+            append(change.stores(known.stores()));
         } else if (input instanceof LocalInput.SetFeatures set) {
             append(change.features(set.features()));
         } else if (input instanceof LocalInput.Resume resume) {
@@ -204,7 +216,7 @@ final class Leader extends Role {
         work = true;
         remoteReadIndex = hasCommittedInTerm() ? log.commit() : log.lastIndex();
         if (hasCommittedInTerm() && replication.isQuorumWith(message.from())) {
-            // Whoever asks was in this term after the read came: it has said what a round would ask.
+            // The sender was in this term after the read arrived, so its request is itself the quorum confirmation.
             raft().answerRead(message.from(), message.requestId(), log.commit());
         } else {
             reads.add(message.from(), message.requestId(), 1);
@@ -268,7 +280,7 @@ final class Leader extends Role {
         throw twoLeaders(message.from());
     }
 
-    /** What is committed is counted anew by the membership in force, and so are reads that wait. */
+    /** Recomputes the commit index and the pending read quorums under the new membership. */
     @Override
     void onMembership() {
         replication.onMembership();
@@ -334,7 +346,7 @@ final class Leader extends Role {
         return remoteReadIndex > 0 && replication.isCommitLagging(remoteReadIndex);
     }
 
-    /** True if a read waits, and not everybody was asked who could answer it. */
+    /** Whether a ReadIndex round is pending and some voters have not been queried. */
     boolean canAskOthers() {
         return reads.pendingSequence() != 0 && readVoters.canAskOthers(reads.sequence());
     }
@@ -358,7 +370,10 @@ final class Leader extends Role {
         }
     }
 
-    /** Takes the next step of a change when it is due. @return true if this leader has left its group, and leads no more */
+    /**
+     * Appends the next entry of a membership change if it is due. Returns true if this leader was removed and has
+     * stepped down.
+     */
     private boolean advanceMembershipChange() {
         append(change.next());
         if (change.isOver()) {
@@ -369,7 +384,10 @@ final class Leader extends Role {
         return false;
     }
 
-    /** Only an entry of the present term is committed by counting; earlier ones with it (thesis §3.6.2, Figure 3.7). */
+    /**
+     * Only an entry of the current term commits by counting replicas. Earlier entries commit with it (thesis §3.6.2,
+     * Figure 3.7).
+     */
     private void commitByCounting() {
         long index = replication.reachedByQuorum();
         if (index > log.commit() && log.termAt(index) == raft().term()) {
@@ -378,7 +396,7 @@ final class Leader extends Role {
         }
     }
 
-    /** Tells every member how far all have come, once for each advance. */
+    /** Sends the lowest match index to all members, if it has advanced. */
     private void shareMatch() {
         long match = replication.matchOfAll();
         if (match > raft().matchedByAll()) {
@@ -426,7 +444,7 @@ final class Leader extends Role {
         }
     }
 
-    /** Tells the target to stand for election once it has everything (thesis §3.10). */
+    /** Sends TimeoutNow once the transfer target has the whole log (thesis §3.10). */
     private void pushTransfer() {
         Progress target = timeoutNowSent ? null : replication.progress(raft().transferTarget());
         if (target != null && target.match() == log.lastIndex()) {

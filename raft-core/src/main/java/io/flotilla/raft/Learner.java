@@ -1,11 +1,11 @@
 package io.flotilla.raft;
 
 /**
- * Follows without a say: receives the log, counts in no quorum, never campaigns (thesis §4.2.1). When it hears nobody it asks, for it may have been
- * removed.
+ * A non-voting member. It receives the log, counts in no quorum and never campaigns (thesis §4.2.1). After an election
+ * timeout it sends PreVotes, only to find out whether it was removed.
  *
- * <p>One that was promoted and does not know it lacks the entry that says so. It never stands, and votes for whoever has that entry: a group of two may have
- * nobody else.
+ * <p>A learner may lack the entry that promoted it. It therefore grants votes, because a group of two may have no
+ * other voter.
  */
 final class Learner extends Follower {
     Learner(Raft raft) {

@@ -15,13 +15,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a change of the membership from one entry to the next while this replica leads. What is to be done is in the membership itself, so that a new
- * leader finds it there. A step is taken only when the entry before it is committed, and an entry of this term (Ongaro 2015).
+ * Drives a membership change on the leader, entry by entry. The remaining steps are recorded in the membership itself,
+ * so a new leader can continue. The next entry is appended only once the previous one and an entry of this term are
+ * committed (Ongaro 2015).
  *
- * <p>The last entry makes the old replicas delete their data, so a usable copy must exist among the new voters. A replica
- * that is restoring a snapshot acknowledges entries, but cannot lead, and its restore may fail. It therefore does not
- * count as caught up for the joint entry. A voter can need a snapshot after that too, so the last entry is appended
- * either by a leader that stays, whose own state machine is usable, or while no new voter needs or restores one.
+ * <p>The last entry makes the old replicas delete their data, so a usable copy must exist among the new voters. A
+ * replica that is restoring a snapshot acknowledges entries, but cannot lead, and its restore may fail. It therefore
+ * does not count as caught up for the joint entry. A voter can need a snapshot after that too, so the last entry is
+ * appended either by a leader that stays, whose own state machine is usable, or while no new voter needs or restores
+ * one.
  */
 final class MembershipChange {
     /** A handover blocks proposals for up to an election timeout, so it is repeated only after this many. */
@@ -29,7 +31,7 @@ final class MembershipChange {
 
     private final Raft raft;
     private final Replication replication;
-    /** A leader that leaves has tried to hand over; if nobody took it, it ends the change itself. */
+    /** Whether this departing leader has tried a leadership transfer. If that failed, it finishes the change itself. */
     private boolean handedOver;
 
     private long handedOverNs;
@@ -39,7 +41,7 @@ final class MembershipChange {
         this.replication = replication;
     }
 
-    /** The engine asks for other members. @return the entry to append, or null when there is nothing to do or it is refused */
+    /** Returns the first entry of a requested change, or null if the request is refused or changes nothing. */
     @Nullable
     Membership begin(LocalInput.Reconfigure input) {
         Membership now = raft.membership();
@@ -61,14 +63,17 @@ final class MembershipChange {
         return anyVoter ? null : ChangeRefused.Reason.NO_VOTER;
     }
 
-    /** The engine has met log stores. @return the entry that records those that are wanted, or null */
+    /**
+     * Returns the entry that records members' newly learned store incarnations, or null if none is needed or possible
+     * now.
+     */
     @Nullable
-    Membership stores(KnownStores met) {
+    Membership stores(KnownStores known) {
         Membership now = raft.membership();
         if (now.isJoint() || !isSettled()) {
             return null;
         }
-        Membership next = Reconfiguration.withStores(now, met);
+        Membership next = Reconfiguration.withStores(now, known);
         return next.equals(now) ? null : next;
     }
 
@@ -80,7 +85,7 @@ final class MembershipChange {
         return possible && !features.equals(now.features()) ? now.withFeatures(features) : null;
     }
 
-    /** The next entry of the change under way; null while there is none, or it has to wait. */
+    /** Returns the next entry of the change in progress, or null if there is none or it has to wait. */
     @Nullable
     Membership next() {
         Membership now = raft.membership();
@@ -115,13 +120,16 @@ final class MembershipChange {
         return successor != 0;
     }
 
-    /** True for a leader whose group has left it behind for good. */
+    /** Whether a committed membership no longer has this leader as a voter. */
     boolean isOver() {
         Membership now = raft.membership();
         return !now.isJoint() && !now.voters().containsKey(raft.selfId()) && isSettled();
     }
 
-    /** True if the newest membership is committed, and an entry of this term: only then is another one appended. */
+    /**
+     * Whether the newest membership and an entry of this term are committed. Only then may another membership be
+     * appended.
+     */
     private boolean isSettled() {
         RaftLog log = raft.log();
         return !raft.membership().features().destroyed()
@@ -130,8 +138,8 @@ final class MembershipChange {
     }
 
     /**
-     * True if the joint entry will be committed: who is to vote has caught up, and a majority of the new voters answers. Otherwise a change could neither
-     * end nor be taken back.
+     * Whether the joint entry can be expected to commit: the learners to be promoted have caught up, and a majority of
+     * the new voters responds. Otherwise the change could neither finish nor be reverted.
      */
     private boolean isReady(Membership now) {
         int voters = 0;
@@ -154,7 +162,6 @@ final class MembershipChange {
         return present >= Quorum.majority(voters) && anyFullReplica;
     }
 
-    /** Makes the entry of a membership. */
     static EntryBlock entry(Membership membership, long index, long term, long groupUid) {
         return EntryBlockBuilder.single(
                 EntryKind.MEMBERSHIP, MembershipCodec.encode(membership), index, term, groupUid);

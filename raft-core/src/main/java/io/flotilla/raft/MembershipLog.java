@@ -9,19 +9,18 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memberships of a log by index. The newest is in force from the moment it is appended, committed or not, and is taken back with its entry
- * (thesis §4.1). Never empty: the one in force where the log begins is always known.
+ * The memberships of a log by index. The newest takes effect when it is appended, committed or not, and is reverted if its entry is truncated (thesis §4.1). Never empty: the membership at the start of the log is always known.
  *
  * <pre>
  *   1 ─────────── 57 ────────── 803 ─ 804
- *   oldest kept   committed     joint, not committed: in force
+ *   oldest kept   committed     joint, not committed: current
  * </pre>
  */
 final class MembershipLog {
     /** Ascending by index. An array of one for nearly every group. */
     private List<MembershipEntry> entries;
 
-    /** Of the newest entry. It is read for every message. */
+    /** The membership of the newest entry, cached because every message reads it. */
     private Membership current;
 
     /** @param entries ascending by index, at least one */
@@ -35,17 +34,15 @@ final class MembershipLog {
         current = newest().membership();
     }
 
-    /** The membership in force. */
     Membership current() {
         return current;
     }
 
-    /** Index of the entry that made it. */
+    /** The index of the current membership's entry. */
     long currentIndex() {
         return newest().index();
     }
 
-    /** An entry with a membership was appended behind all others. */
     void append(MembershipEntry entry) {
         Invariants.check(
                 entry.index() > currentIndex(),
@@ -57,7 +54,7 @@ final class MembershipLog {
         replace(more);
     }
 
-    /** The log is cut from {@code index} on. @return true if that took back a membership */
+    /** Removes the memberships from {@code index} on. Returns true if there were any. */
     boolean truncateFrom(long index) {
         if (currentIndex() < index) {
             return false;
@@ -69,7 +66,10 @@ final class MembershipLog {
         return true;
     }
 
-    /** Forgets memberships that were replaced at or below {@code index}, which is committed. @return true if there were any */
+    /**
+     * Drops the memberships that were superseded at or below {@code index}, which is committed. Returns true if there
+     * were any.
+     */
     boolean forgetTo(long index) {
         int first = committedAt(index);
         if (first == 0) {
@@ -79,17 +79,16 @@ final class MembershipLog {
         return true;
     }
 
-    /** The newest membership that is committed when {@code commit} is. */
+    /** The newest membership at or below {@code commit}. */
     MembershipEntry committed(long commit) {
         return entries.get(committedAt(commit));
     }
 
-    /** Index of the newest membership that is committed when {@code commit} is. */
     long committedIndex(long commit) {
         return committed(commit).index();
     }
 
-    /** Those whom the newest membership left behind, as far as older ones are still known. */
+    /** The replicas that are in a retained older membership, but not in the current one. */
     SortedSet<Long> left() {
         SortedSet<Long> left = new TreeSet<>();
         entries.forEach(entry -> left.addAll(entry.membership().members().keySet()));
@@ -97,7 +96,7 @@ final class MembershipLog {
         return left;
     }
 
-    /** The one in force at {@code index}, which is committed; null if it was forgotten. */
+    /** The membership in effect at {@code index}, which is committed; null if it was compacted. */
     @Nullable
     MembershipEntry at(long index) {
         MembershipEntry found = committed(index);
@@ -115,8 +114,9 @@ final class MembershipLog {
     }
 
     /**
-     * True if the group has left {@code replicaId} behind for good. Others are heard, members or not: a replica that was away does not know yet who came
-     * meanwhile, and they may need its vote. One that has no entry yet knows who invited it, and nothing of the others.
+     * Whether the removal of {@code replicaId} is committed. Other unknown replicas are not considered removed: they
+     * may have joined while this replica was down, and may need its vote. A replica with no membership entry yet knows
+     * only its inviter, so it considers none removed.
      */
     boolean isRemoved(long replicaId, long commit) {
         int first = committedAt(commit);
@@ -132,7 +132,7 @@ final class MembershipLog {
         return true;
     }
 
-    /** All of them, for a log that goes on elsewhere. */
+    /** All retained memberships, ascending by index. */
     List<MembershipEntry> entries() {
         return entries;
     }

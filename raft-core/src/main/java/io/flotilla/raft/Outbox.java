@@ -9,22 +9,26 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 
 /**
- * The only way out for messages, and where persist-before-promise is kept. A {@link Message.Immediate} leaves with this round. A {@link
- * Message.AfterPersist} leaves when what it promises is durable: grants, acknowledgements and vote requests wait for the newest
- * write, the one of this round included; what only tells a term waits for the write of that term and vote. Promises of an
- * earlier term are of no use to anybody and are dropped.
+ * The only exit for messages. It enforces that state is persisted before a message reveals it.
+ *
+ * <p>A {@link Message.Immediate} goes out with the current update. A {@link Message.AfterPersist} is held until a
+ * write is durable. Granted votes, acknowledgements and vote requests wait for the newest write, including that of the
+ * current update. Messages that reveal only the term wait for the write of the term and vote. Held messages of an
+ * earlier term are dropped.
  */
 final class Outbox {
-    /** More held messages than this mean a store that hangs: the oldest go, as if the network had lost them. */
+    /**
+     * More held messages than this mean a stalled store. The oldest are then dropped, as if the network had lost them.
+     */
     private static final int MAX_HELD = 4096;
 
     private final Update update = new Update();
     private final Durability durability;
-    /** Promises of this round. */
+    /** AfterPersist messages since the last flush. */
     private final ArrayList<Message.AfterPersist> round = new ArrayList<>();
-    /** Promises that wait for a write with term and vote. */
+    /** Messages that wait for the write of the term and vote. */
     private final ArrayDeque<Held> heldForTerm = new ArrayDeque<>(2);
-    /** Promises that wait for a write of any kind. */
+    /** Messages that wait for the write that was newest when they were flushed. */
     private final ArrayDeque<Held> heldForWrite = new ArrayDeque<>(2);
 
     Outbox(Durability durability) {
@@ -36,7 +40,10 @@ final class Outbox {
         return update;
     }
 
-    /** Sends with this round. The sender's own term must be durable; a {@link PreVote} only asks about another one. */
+    /**
+     * Sends with the current update. The term must be durable, except for a {@link PreVote}, which carries a future
+     * term.
+     */
     void send(Message.Immediate message) {
         if (!(message instanceof PreVote) && !durability.isHardStateDurable()) {
             throw new ProtocolError("a message carries a term that is not durable: " + message);
@@ -44,7 +51,7 @@ final class Outbox {
         update.messages.add(message);
     }
 
-    /** Sends when what it promises is durable. */
+    /** Sends once the state that the message reveals is durable. Consecutive acknowledgements are merged. */
     void sendAfterPersist(Message.AfterPersist message) {
         int last = round.size() - 1;
         if (message instanceof ReplicateAck ack && last >= 0 && round.get(last) instanceof ReplicateAck before) {
@@ -56,22 +63,25 @@ final class Outbox {
         round.add(message);
     }
 
-    /** How many promises wait for a write. */
+    /** The number of messages that wait for a write. */
     int held() {
         return heldForTerm.size() + heldForWrite.size();
     }
 
-    /** True if a promise was made that {@link #flush} has not seen. */
+    /** Whether an AfterPersist message was added since the last {@link #flush}. */
     boolean hasMessagesAwaitingPersist() {
         return !round.isEmpty();
     }
 
-    /** True if held promises have become free to leave. */
+    /** Whether a held message can be sent now. */
     boolean hasReleased() {
         return isReleased(heldForTerm) || isReleased(heldForWrite);
     }
 
-    /** Called once a round, when its write has its id: lets go what is durable, holds the rest. */
+    /**
+     * Releases the messages whose writes are durable, and holds the rest. Call once per update, after its write has an
+     * id.
+     */
     void flush(long term) {
         release(heldForTerm, term);
         release(heldForWrite, term);
@@ -109,7 +119,7 @@ final class Outbox {
         held.addLast(message);
     }
 
-    /** True for what says only that the sender knows its term; false for what says that it voted or holds entries. */
+    /** True if the message reveals only the sender's term; false if it reveals a vote or log entries. */
     private static boolean isAboutTerm(Message.AfterPersist message) {
         if (message instanceof ReplicateAck || message instanceof Message.RequestVote) {
             return false;
@@ -117,6 +127,5 @@ final class Outbox {
         return !(message instanceof VoteResponse response) || !response.granted();
     }
 
-    /** A promise and the write that it waits for. */
     private record Held(Message.AfterPersist message, long write) {}
 }

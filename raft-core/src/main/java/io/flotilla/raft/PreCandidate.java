@@ -3,7 +3,10 @@ package io.flotilla.raft;
 import io.flotilla.model.Message.PreVoteResponse;
 import io.flotilla.raft.Quorum.VoteResult;
 
-/** Asks whether an election could be won before it disturbs anybody (thesis §9.6). Its own answer counts at once: it promises nothing. */
+/**
+ * Runs a pre-vote, to learn whether it could win before it increments the term (thesis §9.6). Its own pre-vote counts
+ * at once, because nothing has to be persisted.
+ */
 final class PreCandidate extends Contender {
     private boolean withdrawn;
 

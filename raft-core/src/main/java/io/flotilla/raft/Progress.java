@@ -3,7 +3,7 @@ package io.flotilla.raft;
 import io.flotilla.raft.Support.Liveness;
 
 /**
- * What a leader knows of one other member, and how it sends to it. Dies with the leader.
+ * A leader's replication state for one other member. It is discarded when the leader steps down.
  *
  * <pre>
  *            ┌────────── ack ─────────┐
@@ -19,20 +19,20 @@ import io.flotilla.raft.Support.Liveness;
  *  PROBE      one message, then paused until an answer; finds where the logs agree
  *  REPLICATE  sends ahead of acknowledgements, within the window
  *  READING    waits for a range from the store; nothing is sent but heartbeats
- *  SNAPSHOT   needs entries that the log has no more; after each heartbeat one empty message asks whether that is still so
+ *  SNAPSHOT   needs compacted entries; after each heartbeat, one empty message checks that again
  * </pre>
  *
- * <p>Always {@code match < next}; what is acknowledged is never sent again by a late refusal.
+ * <p>Always {@code match < next}; a late rejection never causes acknowledged entries to be resent.
  */
 final class Progress {
     private final long id;
     private final Inflights inflights;
     private State state = State.PROBE;
-    /** Highest index known to be durable there and equal to this log. */
+    /** The highest index known to be durable on the member and to match this log. */
     private long match;
     /** Whether the member has acknowledged {@link #match} only while its state machine was restoring a snapshot. */
     private boolean restoring;
-    /** Next index to send; in PROBE the one whose predecessor is being tried. */
+    /** The next index to send. In PROBE, the probe tests the entry before it. */
     private long next;
     /** In PROBE and SNAPSHOT: a message is out and its answer is awaited. */
     private boolean paused;
@@ -44,15 +44,15 @@ final class Progress {
     private boolean answered;
     /** Heartbeat rounds answered in a row without progress of a non-empty window. */
     private int idleRounds;
-    /** Highest commit index that a message sent there lets it know. */
+    /** The highest commit index that the member can learn from the messages sent to it. */
     private long sentCommit;
     /** Highest ReadIndex round answered. */
     private long readAnswered;
-    /** Has had the log's end once, last at {@link #currentAtNs}. */
+    /** Whether the member has ever caught up, last at {@link #currentAtNs}. */
     private boolean current;
 
     private long currentAtNs;
-    /** When it was last heard in this term. */
+    /** When the member last responded in this term. */
     private long heardAtNs;
 
     /** When it was last seen to keep up with the log. A new leader assumes that every member does. */
@@ -65,13 +65,13 @@ final class Progress {
     /** Heartbeats without a response. Counted, because the answer to one says nothing about the commit index in the next. */
     private short heartbeatsPending;
 
-    /** Heartbeat rounds since it was last heard. */
+    /** Heartbeat rounds since the member last responded. */
     private byte unansweredRounds;
 
     /** Highest ReadIndex round that it was asked for. */
     private long readAsked;
 
-    /** When it last owed no answer, came closer to that, or asked for heartbeats. */
+    /** When the member last had no response outstanding, made progress, or asked for heartbeats. */
     private long progressAtNs;
 
     Progress(long id, long next, Inflights inflights, long nowNs) {
@@ -162,12 +162,12 @@ final class Progress {
         return match < lastIndex || heartbeatsPending > 0 || readAnswered < readAsked;
     }
 
-    /** Whether its silence means nothing, because it supports this leader and has answered everything. */
+    /** Whether no response is expected, because the member supports this leader and has answered everything. */
     private boolean isAliveByPulses(long lastIndex) {
         return liveness == Liveness.PULSES && !owesAnswer(lastIndex);
     }
 
-    /** Counts it as heard until now, if only its pulses are expected. Call before it is given something to answer. */
+    /** Counts the member as active until now, if only its pulses are expected. Call before sending it a request. */
     void creditPulses(long lastIndex, long nowNs) {
         if (isAliveByPulses(lastIndex)) {
             heardAtNs = nowNs;
@@ -176,7 +176,10 @@ final class Progress {
         }
     }
 
-    /** {@code Long.MAX_VALUE} unless it supports this leader, is being streamed to, and owes an answer. */
+    /**
+     * Since when a response is outstanding. {@code Long.MAX_VALUE} unless the member supports this leader, is in
+     * REPLICATE, and owes one.
+     */
     long unansweredSinceNs(long lastIndex) {
         return liveness == Liveness.PULSES && state == State.REPLICATE && owesAnswer(lastIndex)
                 ? progressAtNs
@@ -219,7 +222,7 @@ final class Progress {
 
     // ---- replication ------------------------------------------------------------------------------------------------
 
-    /** It has the log's end, or had it a heartbeat ago. */
+    /** The member has the leader's last index, as of the last heartbeat. */
     void markCaughtUp(long nowNs) {
         current = true;
         currentAtNs = nowNs;
@@ -246,24 +249,24 @@ final class Progress {
         return current && currentAtNs - sinceNs >= 0;
     }
 
-    /** A probe has left: nothing more until its answer. */
+    /** A probe was sent. Pauses until its response. */
     void probed() {
         paused = true;
         mayResume = false;
     }
 
-    /** A message up to {@code lastIndex} has left; send on from there. */
+    /** Entries up to {@code lastIndex} were sent. */
     void sent(long lastIndex, int bytes) {
         inflights.add(lastIndex, bytes);
         next = lastIndex + 1;
     }
 
-    /** A range was asked of the store. */
+    /** Entries were requested from the log store. */
     void reading() {
         state = State.READING;
     }
 
-    /** The range has come. */
+    /** The requested entries have arrived. */
     void read() {
         state = State.REPLICATE;
     }
@@ -274,7 +277,7 @@ final class Progress {
         inflights.clear();
     }
 
-    /** Everything up to {@code index} is there. @return true if match rose */
+    /** Records an acknowledgement up to {@code index}. Returns true if the match index advanced. */
     boolean acknowledged(long index, long firstIndex) {
         if (index < match) {
             return false;
@@ -314,7 +317,7 @@ final class Progress {
         return restoring;
     }
 
-    /** True if a refusal of {@code rejectedIndex} answers what is being tried now. */
+    /** Whether a rejection of {@code rejectedIndex} applies to the current attempt, and so is not stale. */
     boolean isRefusalCurrent(long rejectedIndex) {
         return switch (state) {
             case PROBE -> rejectedIndex == next - 1 && rejectedIndex > match;
@@ -323,7 +326,7 @@ final class Progress {
         };
     }
 
-    /** Tries again from {@code from}, at once. */
+    /** Probes again from {@code from}, without a pause. */
     void probe(long from) {
         state = State.PROBE;
         next = Math.max(from, match + 1);
@@ -332,7 +335,7 @@ final class Progress {
         inflights.clear();
     }
 
-    /** Messages were lost: tries again once it is heard after the next heartbeat. */
+    /** Messages were lost. Probes again once the member answers the next heartbeat. */
     void unreachable() {
         if (state == State.REPLICATE || state == State.READING) {
             probe(match + 1);
@@ -342,7 +345,8 @@ final class Progress {
     }
 
     /**
-     * A heartbeat round begins. Two rounds answered, with messages out and none acknowledged, mean that messages were lost.
+     * Starts a heartbeat round. If the member answers two rounds but acknowledges none of the entries in flight, those
+     * were lost.
      */
     void beginRound() {
         mayResume = true;
@@ -356,7 +360,7 @@ final class Progress {
         answered = false;
     }
 
-    /** Answered a heartbeat: a probe that got no answer may be lost. */
+    /** The member answered a heartbeat, so an unanswered probe may have been lost and can be repeated. */
     void resume() {
         if (mayResume) {
             paused = false;
@@ -379,13 +383,12 @@ final class Progress {
         readAnswered = Math.max(readAnswered, sequence);
     }
 
-    /** In words, for status. */
     String describe() {
         return id + " " + state + " match " + match + " next " + next + (isPaused() ? " paused" : "")
                 + (inflights.isEmpty() ? "" : " inflight " + inflights.count());
     }
 
-    /** See the drawing. */
+    /** See the diagram in the class comment. */
     enum State {
         PROBE,
         REPLICATE,

@@ -1,6 +1,6 @@
 package io.flotilla.raft;
 
-/** An invariant of the protocol does not hold: the replica must stop taking part. Carries term, indexes and both sides' values. */
+/** A protocol invariant was violated, and the replica must stop. The message gives the terms and indexes involved. */
 public final class ProtocolError extends RuntimeException {
     public ProtocolError(String message) {
         super(message);

@@ -1,21 +1,20 @@
 package io.flotilla.raft;
 
 /**
- * The arithmetic of majorities, over one configuration or two (thesis §4.3: a joint decision needs a majority of each).
- * Members are named by their position in {@link Replicas}; a configuration is an array of positions. An empty
- * configuration agrees to everything, so that a second half that is not there changes nothing. Pure.
+ * Majority calculations over one configuration, or two in joint consensus, which needs a majority of each (thesis
+ * §4.3). A member is identified by its position in {@link Replicas}, and a configuration is an array of positions. An
+ * empty configuration agrees to everything, so an absent outgoing configuration has no effect.
  */
 final class Quorum {
     private Quorum() {}
 
-    /** How many of {@code size} make a majority. */
     static int majority(int size) {
         return size / 2 + 1;
     }
 
     /**
      * The highest value that a majority of each configuration has reached; {@code Long.MAX_VALUE} when both are empty.
-     * Serves for indexes held and for ReadIndex rounds answered alike.
+     * Used for match indexes and for ReadIndex sequence numbers.
      *
      * @param values by position
      * @param scratch at least as long as the larger configuration; overwritten
@@ -24,7 +23,7 @@ final class Quorum {
         return Math.min(reachedBy(values, incoming, scratch), reachedBy(values, outgoing, scratch));
     }
 
-    /** Whether an election is won (both halves), lost (either half), or open. */
+    /** An election is won if it is won in both configurations, and lost if it is lost in either. */
     static VoteResult votes(Vote[] votes, int[] incoming, int[] outgoing) {
         VoteResult first = votesOf(votes, incoming);
         VoteResult second = votesOf(votes, outgoing);
@@ -93,7 +92,6 @@ final class Quorum {
         REFUSED
     }
 
-    /** Where an election stands. */
     enum VoteResult {
         PENDING,
         WON,

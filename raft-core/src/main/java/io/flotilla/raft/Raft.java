@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
  *  LEARNER stays one: it never campaigns.
  * </pre>
  *
- * <p>Term and vote change in memory at once and are written with the round; what depends on them being durable waits in
+ * <p>Term and vote change in memory at once, and are written with the next update. Messages that reveal them wait in
  * {@link Outbox}. A candidate counts its own vote only when it is durable.
  */
 final class Raft {
-    /** Terms from here on are nonsense: no group lives that long, and arithmetic on them must not overflow. */
+    /** Terms from here on are invalid. No group reaches them, and the limit prevents overflow. */
     private static final long TERM_LIMIT = 1L << 62;
 
     private final RaftConfig config;
@@ -43,13 +43,15 @@ final class Raft {
     private final ElectionTimer timer;
     private final LeaseClock leaseClock = new LeaseClock();
 
-    /** The membership in force, as the quorum arithmetic wants it. */
+    /** The current membership, indexed for quorum calculations. */
     private Replicas replicas;
 
-    /** The instance that {@link #replicas} was made for; that may hold an equal one of another group. */
+    /**
+     * The instance that {@link #replicas} was built for. That is shared between groups, so it may hold an equal copy.
+     */
     private Membership indexed;
 
-    /** The newest membership does not have this replica any more. */
+    /** Whether the newest membership has removed this replica. */
     private boolean left;
 
     private long term;
@@ -59,9 +61,9 @@ final class Raft {
     private long leaderId;
 
     private Role role;
-    /** When the known leader was last heard; means nothing while none is known. */
+    /** When the leader was last heard from. Undefined while no leader is known. */
     private long leaderHeardNs;
-    /** Time of the present step. */
+    /** The time of the current step. */
     private long nowNs;
 
     /** Created on demand, and dropped with its update while the replica is suspended. */
@@ -70,7 +72,7 @@ final class Raft {
     private long applyTo;
 
     private @Nullable Transfer transfer;
-    /** Every member is known to have the log up to here. */
+    /** The lowest match index of all members, as far as known. */
     private long matchedByAll;
 
     Raft(RaftConfig config, InitialState start, RandomSource random, RaftObserver observer, long nowNs) {
@@ -165,7 +167,7 @@ final class Raft {
                 || log.applyTo() > applyTo;
     }
 
-    /** Ends a round: what its steps add up to, its write, and the promises that may leave. */
+    /** Completes the update for the steps since the last flush: its log write, its messages and its apply index. */
     void flush() {
         if (role.hasWork()) {
             role.flush();
@@ -196,7 +198,7 @@ final class Raft {
         log.memory().trim(log.applied(), role.neededFrom(), config.cachedBytes(), log.applyTo(), config.waitingBytes());
     }
 
-    /** What a peer that goes on from here begins with. */
+    /** The state from which a new {@link RaftNode} can continue. */
     InitialState restart() {
         HardState hardState = new HardState(term, vote, log.commit());
         return new InitialState(
@@ -207,7 +209,10 @@ final class Raft {
                 log.applied());
     }
 
-    /** Follows {@code leader} (0 for unknown) in a term that is not earlier. A vote request alone does not delay the own election. */
+    /**
+     * Follows {@code leader} (0 if unknown) in the same or a later term. A follower's election timer keeps running, so
+     * a vote request alone does not delay its own election.
+     */
     void becomeFollower(long newTerm, long leader) {
         boolean waiting = role.kind() == RoleKind.FOLLOWER;
         if (newTerm > term) {
@@ -223,7 +228,10 @@ final class Raft {
         announce();
     }
 
-    /** Asks whether an election could be won; the term stays (thesis §9.6). No leader is known, so that others are granted theirs. */
+    /**
+     * Starts a pre-vote in the same term (thesis §9.6). Clears the known leader, so that this replica grants other
+     * pre-votes.
+     */
     PreCandidate becomePreCandidate() {
         PreCandidate preCandidate = new PreCandidate(this);
         startCampaign(preCandidate);
@@ -248,7 +256,7 @@ final class Raft {
         announce();
     }
 
-    /** Leads the term in which it won, beginning with an empty entry, that earlier ones may be committed (thesis §3.6.2, §6.4). */
+    /** Becomes the leader and appends a no-op entry, so that earlier entries can commit (thesis §3.6.2, §6.4). */
     void becomeLeader() {
         leaderId = config.key().replicaId();
         Leader leader = new Leader(this);
@@ -266,7 +274,7 @@ final class Raft {
         timer.restart(nowNs);
     }
 
-    /** The leader of this term was heard. */
+    /** Records a message from the leader of this term. */
     void heardLeader(long from) {
         if (leaderId != from) {
             Invariants.check(leaderId == 0, "two leaders in one term: known, heard", leaderId, from);
@@ -289,8 +297,8 @@ final class Raft {
     }
 
     /**
-     * True while a leader is in office as far as this replica can tell: votes for later terms are not considered (thesis
-     * §4.2.3). Only with check-quorum, which makes a leader that lost its quorum go.
+     * Leader stickiness: while this is true, vote requests for later terms are ignored (thesis §4.2.3). It requires
+     * CheckQuorum, which makes a leader without a quorum step down.
      */
     boolean hasRecentLeader() {
         if (!config.checkQuorum() || leaderId == 0) {
@@ -305,7 +313,7 @@ final class Raft {
         transfer = new Transfer(target, nowNs + config.electionTimeoutNs());
     }
 
-    /** Target of the transfer under way; 0 for none. */
+    /** The target of the leadership transfer in progress; 0 for none. */
     long transferTarget() {
         return transfer == null ? 0 : transfer.target();
     }
@@ -314,7 +322,7 @@ final class Raft {
         update().transfer = new Update.TransferEnded(target, success, reason);
     }
 
-    /** Every member has the log up to {@code index}, durably; what was true once stays true. */
+    /** Records that every member has stored the log durably up to {@code index}. The value never decreases. */
     void matchedByAll(long index) {
         matchedByAll = Math.max(matchedByAll, index);
     }
@@ -323,12 +331,12 @@ final class Raft {
         return matchedByAll;
     }
 
-    /** Tells another replica where its read may be served. */
+    /** Sends a read index to another replica. */
     void answerRead(long asker, long requestId, long index) {
         outbox().send(new ReadIndexResponse(groupId(), groupUid(), selfId(), asker, term, requestId, index));
     }
 
-    /** Tells an asker that its read is not served here, unless that would tell a term that is not durable. */
+    /** Rejects a ReadIndex request. Sends nothing while the term is not durable. */
     void refuseRead(long asker, long requestId) {
         if (durability.isHardStateDurable()) {
             outbox().send(new ReadIndexResponse(groupId(), groupUid(), selfId(), asker, term, requestId, 0));
@@ -427,20 +435,23 @@ final class Raft {
     }
 
     /**
-     * True if this replica may lead, in a term that can be followed by another. A voter of any membership since the last committed one may: a group
-     * whose change was cut short can need the log of one that is no member of the newest (thesis §4.2.2).
+     * Whether this replica may start an election. A voter of any membership since the last committed one may: after an
+     * interrupted change, the group can need the log of a replica that is not in the newest membership (thesis
+     * §4.2.2).
      */
     boolean canCampaign() {
         return config.mayCampaign() && hasNextTerm() && log.memberships().mayLead(selfId(), log.commit());
     }
 
-    /** True if the present term can be followed by another. */
     boolean hasNextTerm() {
         return term + 1 < TERM_LIMIT;
     }
 
-    /** Entries were appended or cut: the newest membership of the log is in force at once, committed or not (thesis §4.1). */
-    @SuppressWarnings("ReferenceEquality") // another object is another membership, and this runs for every block
+    /**
+     * Call after an append or a truncation. The log's newest membership takes effect at once, committed or not (thesis
+     * §4.1).
+     */
+    @SuppressWarnings("ReferenceEquality") // each membership entry has its own instance; runs for every block
     void followMembership() {
         if (indexed == membership()) {
             return;
@@ -463,7 +474,7 @@ final class Raft {
         return transfer == null ? role.deadlineNs() : Math.min(role.deadlineNs(), transfer.deadlineNs());
     }
 
-    /** The form in which messages to people begin. */
+    /** The prefix of log and error messages. */
     String name() {
         return config.key().toString();
     }
@@ -491,8 +502,9 @@ final class Raft {
     }
 
     /**
-     * What to make of a replica that the membership in force does not have. One that a committed membership has left behind is told so. One that came while
-     * this replica was away may need its vote, and may lead already: it is heard once no other leader is in office here.
+     * Whether to process a message from a non-member. A sender whose removal is committed gets a removal notice
+     * instead. Any other may have joined while this replica was down, and may need its vote or be the leader. It is
+     * accepted unless another leader is active.
      */
     private boolean acceptsNonMember(Message message) {
         if (log.memberships().isRemoved(message.from(), log.commit())) {
@@ -509,7 +521,7 @@ final class Raft {
         }
     }
 
-    /** Tells a replica that it was removed; later, if the term cannot be told yet. */
+    /** Notifies a replica of its removal. Sends nothing while the term is not durable. */
     void sendRemovalNotice(long replicaId) {
         if (durability.isHardStateDurable()) {
             long index = log.memberships().committedIndex(log.commit());
@@ -517,7 +529,10 @@ final class Raft {
         }
     }
 
-    /** A leader of an earlier term learns of this one, and so frees whoever is stuck between the two (etcd raft d4471b2). */
+    /**
+     * Replies to a stale leader with the current term. It then steps down, which lets a replica with a higher term
+     * rejoin (etcd raft d4471b2).
+     */
     private void onEarlierTerm(Message message) {
         if (message instanceof Replicate || message instanceof Heartbeat) {
             outbox().sendAfterPersist(new HeartbeatResponse(groupId(), groupUid(), selfId(), message.from(), term, 0));
@@ -534,10 +549,10 @@ final class Raft {
     }
 
     private void onTick() {
-        Transfer underWay = transfer;
-        if (underWay != null && nowNs - underWay.deadlineNs() >= 0) {
+        Transfer pending = transfer;
+        if (pending != null && nowNs - pending.deadlineNs() >= 0) {
             transfer = null;
-            endTransfer(underWay.target(), false, "timed out");
+            endTransfer(pending.target(), false, "timed out");
         }
         role.onTick();
     }
@@ -557,12 +572,12 @@ final class Raft {
     private void announce() {
         update().leadershipChanged = true;
         observer.onLeadership(role.kind(), term, leaderId);
-        Transfer underWay = transfer;
-        if (underWay != null && leaderId != 0 && leaderId != selfId()) {
+        Transfer pending = transfer;
+        if (pending != null && leaderId != 0 && leaderId != selfId()) {
             transfer = null;
-            boolean success = leaderId == underWay.target();
+            boolean success = leaderId == pending.target();
             endTransfer(
-                    underWay.target(),
+                    pending.target(),
                     success,
                     success
                             ? "replica " + leaderId + " is the leader"

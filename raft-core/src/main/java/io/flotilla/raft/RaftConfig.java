@@ -3,18 +3,18 @@ package io.flotilla.raft;
 import io.flotilla.model.ReplicaKey;
 
 /**
- * What one replica's protocol is told once. Times in nanoseconds.
+ * The fixed protocol settings of one replica.
  *
  * @param key the replica
  * @param groupUid identity of the group's incarnation
- * @param electionTimeoutNs shortest silence before an election; drawn anew in [1, 2) times this
- * @param preVote ask before an election (thesis §9.6)
- * @param checkQuorum a leader steps down when it hears no quorum for an election timeout (thesis §6.2)
- * @param maxInflightBytes per member: Replicate bytes sent and not acknowledged
- * @param maxInflightMessages per member: Replicate messages sent and not acknowledged
- * @param maxMessageBytes of blocks in one Replicate message; a single larger block still goes, alone
- * @param cachedBytes of applied and durable blocks kept in memory for followers slightly behind
- * @param mayCampaign false for a replica that votes and takes entries, and never stands for election
+ * @param electionTimeoutNs the minimum election timeout; the actual one is random in [1, 2) times this
+ * @param preVote whether to run a pre-vote before an election (thesis §9.6)
+ * @param checkQuorum whether a leader steps down when no quorum responds for an election timeout (thesis §6.2)
+ * @param maxInflightBytes limit on unacknowledged Replicate (AppendEntries) bytes per member
+ * @param maxInflightMessages limit on unacknowledged Replicate messages per member
+ * @param maxMessageBytes limit on the blocks in one Replicate message; a larger block is sent alone
+ * @param cachedBytes limit on the applied, durable blocks kept in memory for followers that lag slightly
+ * @param mayCampaign false for a replica that votes and stores entries, but never starts an election
  */
 public record RaftConfig(
         ReplicaKey key,
@@ -54,7 +54,7 @@ public record RaftConfig(
                 true);
     }
 
-    /** Bytes of blocks that may wait in memory for a state machine which is behind; the rest it gets from the store. */
+    /** The limit on unapplied blocks in memory. A state machine that lags further reads the rest from the store. */
     long waitingBytes() {
         return Math.max(MIN_WAITING_BYTES, WAITING_PER_CACHED * cachedBytes);
     }

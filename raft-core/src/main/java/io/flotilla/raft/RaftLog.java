@@ -12,14 +12,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as the protocol sees it: the term of every index, the blocks at its end that are in memory, and the pointers.
+ * The log as the protocol sees it: the term of every index, the blocks at its end that are in memory, and the indexes below.
  *
  * <pre>
  *   first ............ memory first .............................. last
  *            applied ≤ commit ≤ last,   durable ≤ last,   applyTo = min(commit, durable)
  * </pre>
  *
- * <p>The store may know less than this log (writes in flight), and for a while more (a tail that a write in flight replaces).
+ * <p>While writes are in flight, the store may lack entries of this log, or still hold a tail that this log has replaced.
  */
 final class RaftLog {
     private final long groupUid;
@@ -36,10 +36,10 @@ final class RaftLog {
     private long compactTo;
 
     /**
-     * @param terms of the durable log; taken over
-     * @param memberships of that log
-     * @param commitHint a commit index that was true once
-     * @param applied what the state machine holds
+     * @param terms the terms of the durable log; this log takes ownership
+     * @param memberships the memberships of the durable log
+     * @param commitHint a commit index, possibly stale
+     * @param applied the state machine's applied index
      */
     RaftLog(TermRuns terms, MembershipLog memberships, long groupUid, long commitHint, long applied) {
         long last = terms.lastIndex();
@@ -57,7 +57,6 @@ final class RaftLog {
         memory = new InMemoryLog(last, groupUid);
     }
 
-    /** The terms as they are now, for a log that goes on elsewhere. */
     TermRuns copyTerms() {
         return terms.copy();
     }
@@ -105,7 +104,7 @@ final class RaftLog {
         return memberships;
     }
 
-    /** The memberships as they are now if they changed since the last call, for the write that carries the change; else null. */
+    /** Returns the memberships for the next write if they have changed since the last call, or else null. */
     @Nullable
     List<MembershipEntry> takeMemberships() {
         boolean changed = membershipsChanged;
@@ -117,12 +116,17 @@ final class RaftLog {
         return memory;
     }
 
-    /** True if entry {@code (index, term)} is neither here nor known to be committed: a snapshot of it would bring something. */
+    /**
+     * Whether entry {@code (index, term)} is neither in this log nor below the commit index, so a snapshot that ends
+     * there is needed.
+     */
     boolean lacks(long index, long term) {
         return index > commit && termAt(index) != term;
     }
 
-    /** True if a log that ends at {@code (lastIndex, lastTerm)} holds no less than this one (thesis §3.6.1). */
+    /**
+     * Whether a log that ends at {@code (lastIndex, lastTerm)} is at least as up to date as this one (thesis §3.6.1).
+     */
     boolean isUpToDate(long lastIndex, long lastTerm) {
         return lastTerm > lastTerm() || (lastTerm == lastTerm() && lastIndex >= lastIndex());
     }
@@ -157,8 +161,8 @@ final class RaftLog {
     }
 
     /**
-     * Takes a leader's blocks, whose first one follows an entry that agrees: skips what is here already, never cutting what
-     * agrees, and replaces from the first entry that differs (thesis §3.5).
+     * Appends a leader's blocks, whose preceding entry must match. Skips matching entries, and truncates only from the
+     * first conflict (thesis §3.5).
      */
     void accept(List<EntryBlock> blocks) {
         boolean appending = false;
@@ -195,14 +199,15 @@ final class RaftLog {
     }
 
     /**
-     * A leader has entries {@code [first, last]} of one term: those of them that are committed here have it too. Entries that are forgotten have no term to compare.
+     * Checks the leader's entries {@code [first, last]}, all of {@code term}, against the committed entries of this
+     * log. Compacted entries cannot be checked.
      *
-     * @throws ProtocolError if they do not: one of the two logs is not what it was
+     * @throws ProtocolError if a term differs, which means that one of the logs was damaged or rolled back
      */
     void checkCommitted(long first, long last, long term) {
         long low = Math.max(first, firstIndex() - 1);
         long high = Math.min(last, commit);
-        // Terms do not fall: where both ends agree, all between them do.
+        // Terms never decrease, so it is enough to compare both ends.
         if (low <= high && (termAt(low) != term || termAt(high) != term)) {
             throw new ProtocolError("entries " + low + ".." + high + " are committed here with terms " + termAt(low)
                     + ".." + termAt(high) + ", and the leader has them with term " + term
@@ -225,7 +230,7 @@ final class RaftLog {
         applied = Math.max(applied, index);
     }
 
-    /** Forgets entries up to {@code index}, or what of them is applied and durable. */
+    /** Compacts the log up to {@code index}, but not beyond the applied or the durable index. */
     void compact(long index) {
         long bounded = Math.min(index, Math.min(applied, durableIndex()));
         if (bounded >= firstIndex()) {
@@ -236,7 +241,7 @@ final class RaftLog {
         }
     }
 
-    /** The compaction to hand to a write, forgotten by this call; 0 for none. */
+    /** Returns and clears the compaction index for the next write; 0 for none. */
     long takeCompaction() {
         long taken = compactTo;
         compactTo = 0;

@@ -17,10 +17,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol of one replica, from outside: inputs through {@link #step}, results through {@link #update}. Pure: it reads no
- * clock and no disk, and two peers given the same inputs do the same. Owned by one thread.
+ * The Raft protocol of one replica, like etcd's RawNode. Inputs go in through {@link #step}, and results come out
+ * through {@link #update}. It reads no clock and no disk, so equal inputs give equal results. It is owned by one
+ * thread.
  *
- * <p>Behind it: {@link Raft} has the state and the roles, {@code RaftLog} the log, {@code Outbox} what may leave when.
+ * <p>Internally, {@link Raft} holds the state and the role, {@code RaftLog} the log, and {@code Outbox} the messages
+ * that wait for a write.
  */
 public final class RaftNode {
     private final Raft raft;
@@ -28,16 +30,16 @@ public final class RaftNode {
     private boolean taken;
 
     /**
-     * A replica that begins, as a follower (learner, witness) at {@code nowNs}, with what its store recovered.
+     * Starts a replica as a follower, learner or witness, from the state that its store recovered.
      *
-     * @throws ProtocolError if what it is to begin with contradicts itself: a state machine that is ahead of its log, for one
+     * @throws ProtocolError if that state is inconsistent, for example if the state machine is ahead of the log
      */
     public RaftNode(RaftConfig config, InitialState start, RandomSource random, RaftObserver observer, long nowNs) {
         raft = new Raft(config, start, random, observer, nowNs);
     }
 
     /**
-     * Takes a message from another replica. Messages of another group, incarnation or receiver, and from non-members, change nothing.
+     * Processes a message from another replica. It ignores messages for another group, incarnation or receiver, and those from non-members while another leader is active.
      *
      * @throws ProtocolError if an invariant does not hold: the replica must not be used again
      */
@@ -47,7 +49,8 @@ public final class RaftNode {
     }
 
     /**
-     * A replica speaks to one that this one has followed on its host. Who asks so long after its time may have been removed itself, and has nobody left who would say so.
+     * Handles a message for an earlier replica of this group on this host. If the sender was removed too, it gets a
+     * removal notice, because none of the members that it knows may be left to send one.
      */
     public void notifyIfRemoved(long from, long nowNs) {
         clearTaken();
@@ -55,7 +58,7 @@ public final class RaftNode {
     }
 
     /**
-     * Takes an input of the engine.
+     * Processes an input from the engine.
      *
      * @throws ProtocolError if an invariant does not hold: the replica must not be used again
      */
@@ -69,12 +72,14 @@ public final class RaftNode {
         return raft.log().memberships().isRemoved(replicaId, commitIndex());
     }
 
-    /** True if {@link #update} has something to say. */
+    /** Whether {@link #update} would return any work. */
     public boolean hasUpdate() {
         return raft.hasWork() || (!taken && isFilled());
     }
 
-    /** Everything asked since the last call. The object is reused: it is valid until the next step. */
+    /**
+     * Returns the work since the last call, like etcd's Ready. The object is reused, and is valid until the next step.
+     */
     public Update update() {
         clearTaken();
         raft.flush();
@@ -91,7 +96,6 @@ public final class RaftNode {
         return raft.config().key();
     }
 
-    /** What it is now. */
     public RoleKind role() {
         return raft.role().kind();
     }
@@ -106,7 +110,7 @@ public final class RaftNode {
         return raft.leaderId();
     }
 
-    /** The membership in force. */
+    /** The newest membership in the log, committed or not. */
     public Membership membership() {
         return raft.membership();
     }
@@ -126,7 +130,10 @@ public final class RaftNode {
         return !raft.membership().isChanging() && membershipIndex() <= commitIndex();
     }
 
-    /** What the change that is under way makes of the membership: a replica that it removes hears of no later step. */
+    /**
+     * The membership at the end of the change in progress. A replica that the change removes may not receive its later
+     * entries.
+     */
     public Membership finishedMembership() {
         return Reconfiguration.outcome(raft.membership());
     }
@@ -136,17 +143,20 @@ public final class RaftNode {
         return Reconfiguration.outcome(Reconfiguration.begin(current, target, stores));
     }
 
-    /** Index of the log entry that made the membership in force: the id of the configuration change. */
+    /** The index of the current membership's entry, which is also the id of the membership change. */
     public long membershipIndex() {
         return raft.log().memberships().currentIndex();
     }
 
-    /** The membership in force at {@code index}, which is committed; null where that is no longer known: a snapshot of such an index cannot be made. */
+    /**
+     * The membership in effect at {@code index}, which is committed. Null if it is no longer known, so that no
+     * snapshot can be taken at that index.
+     */
     public @Nullable MembershipEntry membershipAt(long index) {
         return raft.log().memberships().at(index);
     }
 
-    /** Term at {@code index}; -1 when the log does not go there. */
+    /** The term at {@code index}; -1 if that is outside the log. */
     public long termAt(long index) {
         return raft.log().termAt(index);
     }
@@ -176,12 +186,14 @@ public final class RaftNode {
         return raft.log().applyTo();
     }
 
-    /** True if a snapshot that ends with entry {@code (index, term)} would bring something: otherwise the log must stay as it is. */
+    /** Whether a snapshot that ends at entry {@code (index, term)} is needed. If not, it must not replace the log. */
     public boolean lacks(long index, long term) {
         return raft.log().lacks(index, term);
     }
 
-    /** True if a {@link LocalInput.Propose} would be taken now: leader, and no transfer in progress. */
+    /**
+     * Whether a {@link LocalInput.Propose} would be accepted now: this replica leads, and no transfer is in progress.
+     */
     public boolean canPropose() {
         return raft.role() instanceof Leader leader && leader.canPropose();
     }
@@ -206,7 +218,7 @@ public final class RaftNode {
                 : Long.MAX_VALUE;
     }
 
-    /** Frees buffers. Call only after the last update was carried out. */
+    /** Frees buffers. Call only after the last update was handled. */
     public void shrink() {
         clearTaken();
         if (!hasUpdate()) {
@@ -297,19 +309,22 @@ public final class RaftNode {
         return raft.leaderId() != 0 && raft.log().termAt(raft.log().commit()) == raft.term();
     }
 
-    /** Number of blocks appended by this leader and not yet committed: the engine gathers longer while it is high. */
+    /** The number of this leader's uncommitted blocks. The engine batches proposals for longer while it is high. */
     public int uncommittedBlocks() {
         return raft.role() instanceof Leader
                 ? raft.log().memory().blocksAbove(raft.log().commit())
                 : 0;
     }
 
-    /** True if some member does not know the leader's commit index and nothing is under way that will tell it. */
+    /** Whether a member lacks the leader's commit index, and no message in flight carries it. */
     public boolean commitLagging() {
         return raft.role() instanceof Leader leader && leader.replication().isCommitLagging(Long.MAX_VALUE);
     }
 
-    /** True if {@link LocalInput.CommitDue} has work: the commit index lags, or a read waits for some members where others could be asked. */
+    /**
+     * Whether {@link LocalInput.CommitDue} has work: a member lacks the commit index, or a pending read could query
+     * more voters.
+     */
     public boolean wantsCommitDue() {
         return commitLagging() || (raft.role() instanceof Leader leader && leader.canAskOthers());
     }
@@ -319,7 +334,7 @@ public final class RaftNode {
         return raft.role() instanceof Leader leader && leader.isCommitAwaited();
     }
 
-    /** True for a leader with nothing to say but that it is there: it may speak less often. */
+    /** Whether this replica leads an idle group, and so may send heartbeats less often. */
     public boolean isQuiet() {
         return raft.role() instanceof Leader leader && leader.isQuiet();
     }
@@ -333,32 +348,38 @@ public final class RaftNode {
         return raft.log().memory().collect(low, high, into);
     }
 
-    /** Every member is known to have everything up to here, durably; told by leaders on {@link LocalInput.MatchDue}. */
+    /**
+     * The index up to which all members are known to have stored the log. Leaders send it on {@link
+     * LocalInput.MatchDue}.
+     */
     public long matchedByAll() {
         return raft.matchedByAll();
     }
 
-    /** True while leadership is being handed over. */
+    /** Whether a leadership transfer is in progress. */
     public boolean isTransferring() {
         return raft.transferTarget() != 0;
     }
 
-    /** The voter to hand leadership to: of those heard since {@code heardSinceNs} the one whose log is furthest; 0 for none, and unless leader. */
+    /**
+     * The best transfer target: the voter with the highest match index that has responded since {@code heardSinceNs}.
+     * 0 if there is none, or this replica does not lead.
+     */
     public long successor(long heardSinceNs) {
         return raft.role() instanceof Leader leader ? leader.replication().successor(heardSinceNs) : 0;
     }
 
-    /** What a peer that goes on from here must be started with, once every write of this one is durable. */
+    /** The state from which a new node can continue, once all writes of this one are durable. */
     public InitialState restart() {
         return raft.restart();
     }
 
-    /** Why it is not moving, in words: what it waits for, who is silent. "ok" when it moves. */
+    /** Describes why the replica makes no progress, such as which members do not respond; otherwise "ok". */
     public String status(long nowNs) {
         return Status.of(raft, nowNs);
     }
 
-    /** For a leader: up to which index each member has the log durably, by replicaId; empty for others. */
+    /** On a leader, each member's match index by replica id. Empty on other replicas. */
     public SortedMap<Long, Long> matched() {
         SortedMap<Long, Long> matched = new TreeMap<>();
         if (raft.role() instanceof Leader leader) {
@@ -375,11 +396,11 @@ public final class RaftNode {
         return matched;
     }
 
-    /** Tells what is held here for others, for the store or for the state machine: nothing of it outlives its reason. */
-    public void reportGauges(GaugeSink backlog) {
-        backlog.add("promises_held", raft.outbox().held());
-        backlog.add("log_bytes", raft.log().memory().neededBytes());
-        raft.role().tell(backlog);
+    /** Reports the messages, log bytes and reads that are pending here. These gauges drain when the work completes. */
+    public void reportGauges(GaugeSink gauges) {
+        gauges.add("promises_held", raft.outbox().held());
+        gauges.add("log_bytes", raft.log().memory().neededBytes());
+        raft.role().tell(gauges);
     }
 
     private void clearTaken() {

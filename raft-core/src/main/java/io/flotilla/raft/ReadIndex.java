@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A leader's linearizable reads without log entries (thesis §6.4): note the commit index, hear from a quorum that nobody
- * leads a later term, answer. Reads that come together share a round, which is named by a sequence that this leader makes
- * and never uses again; a round that is confirmed confirms all before it.
+ * The leader's side of ReadIndex (thesis §6.4): record the commit index, confirm leadership with a quorum, then
+ * answer. Reads that arrive together share one confirmation round. Rounds have increasing sequence numbers, and
+ * confirming one confirms all earlier ones.
  */
 final class ReadIndex {
-    /** Reads that wait at most; more are given back at once. */
+    /** The limit on pending reads. Further reads are rejected at once. */
     private static final int MAX_WAITING = 4096;
 
     private final Raft raft;
@@ -28,7 +28,7 @@ final class ReadIndex {
         this.raft = raft;
     }
 
-    /** A read from here ({@code asker} is this replica) or from another replica waits. */
+    /** Adds a read. {@code asker} is the id of the requesting replica, which may be this one. */
     void add(long asker, long readId, int callers) {
         Request request = new Request(asker, readId);
         if (waiting == MAX_WAITING) {
@@ -45,7 +45,7 @@ final class ReadIndex {
         return waiting;
     }
 
-    /** Callers who wait for the next round. */
+    /** The number of callers that wait for the next round. */
     int gatheredCallers() {
         return gatheredCallers;
     }
@@ -54,7 +54,10 @@ final class ReadIndex {
         return !gathered.isEmpty();
     }
 
-    /** Puts what has gathered into a new round at {@code commit}, which must be one of this term. @return its sequence */
+    /**
+     * Starts a round for the gathered reads, and returns its sequence number. The entry at {@code commit} must be of
+     * this term.
+     */
     long begin(long commit) {
         rounds.addLast(new Round(++sequence, commit, raft.nowNs(), gathered));
         gathered = new ArrayList<>(2);
@@ -72,13 +75,13 @@ final class ReadIndex {
         return rounds.isEmpty() ? 0 : sequence;
     }
 
-    /** When the oldest round began that waits for a quorum; now, if there is none. */
+    /** When the oldest unconfirmed round began; now, if there is none. */
     long waitingSinceNs() {
         Round oldest = rounds.peekFirst();
         return oldest == null ? raft.nowNs() : oldest.begunNs();
     }
 
-    /** A quorum has answered {@code confirmed}: serves it and all before it. */
+    /** Serves the reads of all rounds up to {@code confirmed}. */
     void confirm(long confirmed) {
         Round round = rounds.peekFirst();
         while (round != null && round.sequence() <= confirmed) {
@@ -90,7 +93,7 @@ final class ReadIndex {
         }
     }
 
-    /** Leadership ends: gives back what was asked here. Other askers see it for themselves. */
+    /** Drops the local reads when leadership ends. Other replicas drop theirs when they notice the change. */
     void drop() {
         for (Round round : rounds) {
             dropLocal(round.requests());
@@ -126,7 +129,6 @@ final class ReadIndex {
         }
     }
 
-    /** Who asks, and under which name. */
     private record Request(long asker, long readId) {}
 
     /** Reads that share a sequence and an index. */

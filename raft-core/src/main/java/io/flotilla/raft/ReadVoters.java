@@ -1,35 +1,39 @@
 package io.flotilla.raft;
 
 /**
- * Whom a leader asks in its ReadIndex rounds: as few voters as make a quorum with it. It prefers those of the lowest ids, which are the same for all groups that
- * lead on a host, so that their questions leave together. If they are late it goes to others, until they answer again; others that answer much sooner time and
- * again are preferred from then on.
+ * Chooses the voters that a leader queries in a ReadIndex round: as few as form a quorum with it. It prefers the
+ * lowest ids, which are the same for all groups led on a host, so their heartbeats are batched. If the preferred
+ * voters are late, it queries others until they respond again. Voters that are repeatedly much faster become the
+ * preferred ones.
  */
 final class ReadVoters {
     private static final boolean[] NOBODY = {};
 
-    /** Of so many rounds one asks everybody, to compare. */
+    /** One round in this many queries all voters, to compare their latency. */
     private static final int COMPARED_ONE_IN = 64;
 
-    /** So many comparisons in a row are lost by who is preferred no more: one pause of a host, or a busy machine, says nothing. */
+    /**
+     * The preferred voters are replaced after losing this many comparisons in a row. A single pause or a busy host is
+     * not enough.
+     */
     private static final int MAX_LOST = 8;
 
-    /** A difference that is not worth a change. */
+    /** A latency difference that is too small to count. */
     private static final long SLACK_NS = 200_000L;
 
     private final Raft raft;
     private final Replication replication;
-    /** By position, as the others. */
+    /** Indexed by position in the membership, like the other arrays. */
     private boolean[] preferred;
-    /** Who is asked now. */
+    /** The voters that are queried now. */
     private boolean[] asked;
-    /** The newest round for which everybody was asked, until those who are preferred have answered it; 0 for none. */
+    /** The round under comparison, until the preferred voters have answered it; 0 for none. */
     private long compared;
 
     private long comparedAtNs;
-    /** Those who were asked had not answered. */
+    /** Whether the comparison began because the queried voters were late. */
     private boolean late;
-    /** Who has answered it before them; empty for nobody. */
+    /** The quorum that answered before the preferred voters; empty for none. */
     private boolean[] sooner = NOBODY;
 
     private long soonerNs;
@@ -42,7 +46,7 @@ final class ReadVoters {
         asked = preferred;
     }
 
-    /** Begins a round; if {@code all} is true everybody is asked for it, and who answers first serves it. */
+    /** Starts a round. If {@code all} is true, it queries all voters, and the fastest quorum confirms it. */
     void ask(long sequence, boolean all) {
         if (all) {
             replication.askVoters(sequence, NOBODY);
@@ -53,14 +57,14 @@ final class ReadVoters {
         }
     }
 
-    /** The newest round has waited too long: everybody is asked. */
+    /** Queries all voters, because the newest round has waited too long. */
     void askOthers(long sequence) {
         askAll(sequence, true);
     }
 
     private void askAll(long sequence, boolean isLate) {
         if (sooner.length > 0) {
-            asked = sooner; // the last comparison has no end
+            asked = sooner; // the preferred voters never answered the last comparison
             lose();
         }
         late = isLate;
@@ -74,7 +78,6 @@ final class ReadVoters {
         return compared != sequence;
     }
 
-    /** True while answers are compared. */
     boolean isComparing() {
         return compared != 0;
     }
@@ -112,12 +115,11 @@ final class ReadVoters {
         sooner = NOBODY;
     }
 
-    /** Nothing reaches a member now. */
+    /** Stops querying a member that is unreachable. */
     void onUnreachable(long id) {
         asked = replication.readQuorum(0, id);
     }
 
-    /** Another membership is in force. */
     void onMembership() {
         preferred = replication.readQuorum(0, 0);
         asked = preferred;

@@ -12,26 +12,26 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a change makes of a membership, entry by entry (thesis §4.3, with learners that catch up first, §4.2.1). Pure: who decides when a step may be
- * taken is {@link MembershipChange}.
+ * Computes the successive memberships of a change by joint consensus (thesis §4.3). New members first catch up as learners (§4.2.1). {@link MembershipChange} decides when each entry is appended.
  *
  * <pre>
  *   {@link #begin}                 {@link #join}                   {@link #finish}
  *   a b c, d learns  ────────▶  a b d beside a b c  ────────▶  a b d
- *   (c is to leave, d to vote)  (both majorities decide)       (c is told)
+ *   (c is to leave, d to vote)  (both majorities decide)       (c is notified)
  * </pre>
  *
- * <p>Each entry says for every member what it is and what it will be, so that whoever leads next goes on.
+ * <p>Each entry records every member's current and target role, so that the next leader can continue.
  */
 final class Reconfiguration {
     private Reconfiguration() {}
 
     /**
-     * The entry that begins a change: new hosts learn, learners that nobody wants any more are gone, voters stay as they are. A target that comes before
-     * the joint step replaces the one before. A member whose host has lost its store is replaced by a new one on that host.
+     * The first entry of a change: new hosts become learners, unwanted learners are removed, and voters stay. Before
+     * joint consensus, a new target replaces the previous one. A member whose host has lost its store is replaced by a
+     * new member on that host.
      *
-     * @param now not joint
-     * @param target every host that shall be a member, by hostId
+     * @param now a membership that is not joint
+     * @param target the desired members, by hostId
      */
     static Membership begin(Membership now, SortedMap<String, MemberSpec> target, KnownStores stores) {
         SortedMap<Long, Member> members = new TreeMap<>();
@@ -64,7 +64,9 @@ final class Reconfiguration {
                 && withStore(member, stores).storeIncarnation() == 0;
     }
 
-    /** A change says where all members are: who joins knows nobody yet, and may have to call any of them. */
+    /**
+     * Records the member's address, because a joining replica knows no addresses and may have to contact any member.
+     */
     private static Member at(Member member, MemberSpec spec, KnownStores hosts) {
         String known = spec.address().isEmpty() ? hosts.addresses().get(member.hostId()) : null;
         return known == null ? at(member, spec) : member.withAddress(known);
@@ -74,22 +76,25 @@ final class Reconfiguration {
         return spec.address().isEmpty() ? member : member.withAddress(spec.address());
     }
 
-    /** A founder that has lost its store does not get the next one: it would come back with an empty log and its old votes. */
+    /**
+     * Records the host's store incarnation if the member has none. An initial member that lost its store is excluded,
+     * because it would return with an empty log under its old id.
+     */
     private static Member withStore(Member member, KnownStores stores) {
         boolean isOpen =
                 member.storeIncarnation() == 0 && (member.role() == MemberRole.LEARNER || !stores.isLost(member));
-        Long met = isOpen ? stores.of(member.hostId()) : null;
-        return met == null ? member : member.withStore(met);
+        Long incarnation = isOpen ? stores.of(member.hostId()) : null;
+        return incarnation == null ? member : member.withStore(incarnation);
     }
 
-    /** The same members, with the stores of hosts that were met: of those that have none on record. */
+    /** Returns the same members, with the known store incarnations filled in where none is recorded. */
     static Membership withStores(Membership now, KnownStores stores) {
         SortedMap<Long, Member> members = new TreeMap<>();
         now.members().forEach((id, member) -> members.put(id, withStore(member, stores)));
         return Membership.of(members, now.outgoing(), now.highestReplicaId()).withFeatures(now.features());
     }
 
-    /** The joint entry: everybody is what it will be, and the voters until now decide as well. */
+    /** The joint entry: every member gets its target role, and the previous voters form the outgoing configuration. */
     static Membership join(Membership now) {
         SortedMap<Long, Member> members = new TreeMap<>();
         now.members().forEach((id, member) -> members.put(id, member.withRole(member.target())));
@@ -98,7 +103,7 @@ final class Reconfiguration {
         return Membership.of(members, outgoing, now.highestReplicaId()).withFeatures(now.features());
     }
 
-    /** The last entry: those who leave are gone. */
+    /** The last entry, which removes the leaving members. */
     static Membership finish(Membership joint) {
         SortedMap<Long, Member> members = new TreeMap<>();
         joint.members().forEach((id, member) -> {
@@ -114,7 +119,7 @@ final class Reconfiguration {
         return now.isChanging() ? finish(now.isJoint() ? now : join(now)) : now;
     }
 
-    /** True if {@code now} is, or will be without another word, what {@code target} asks for. */
+    /** Whether {@code now} matches {@code target}, or will once its pending change completes. */
     static boolean leadsTo(Membership now, SortedMap<String, MemberSpec> target, KnownStores stores) {
         SortedMap<String, MemberSpec> missing = new TreeMap<>(target);
         for (Member member : now.members().values()) {

@@ -1,11 +1,10 @@
 package io.flotilla.raft;
 
 /**
- * What the terms of a group say about its repairs. A group that has lost a majority goes on with what one replica has; others may come back and go on with what
- * they have. Both histories would use the same indexes and terms, so each repair leaves a gap that no election makes:
+ * Encodes quorum-loss repairs in the term. A repair continues a group from one replica's log. The lost replicas may return and continue from theirs, and both histories would use the same indexes and terms. Each repair therefore jumps to a term that elections do not reach:
  *
  * <pre>
- *   1, 2, 3, …                  as it was founded
+ *   1, 2, 3, …                  never repaired
  *   1002000000, 1002000001, …   repaired once, on the host of replica 2
  * </pre>
  */
@@ -16,12 +15,18 @@ public final class Repair {
 
     private Repair() {}
 
-    /** The term of the entry with which {@code replicaId} goes on alone; {@code term} is the highest that it knows. */
+    /**
+     * The term of the repair entry that makes {@code replicaId} the only voter. {@code term} is the highest that it
+     * knows.
+     */
     public static long nextTerm(long term, long replicaId) {
         return (term / TERMS_PER_REPAIR + 1) * TERMS_PER_REPAIR + replicaId % REPLICAS * TERMS_PER_REPLICA;
     }
 
-    /** True if a repair lies between two terms of one group: whoever speaks in one may lack what is committed in the other. Term 0 is before all. */
+    /**
+     * Whether a repair separates two terms, so that a replica in one may lack entries committed in the other. Term 0
+     * belongs to every history.
+     */
     static boolean isBetween(long term, long other) {
         return term != 0 && other != 0 && historyOf(term) != historyOf(other);
     }

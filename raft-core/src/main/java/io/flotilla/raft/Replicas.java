@@ -8,10 +8,7 @@ import java.util.Collection;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/**
- * A membership as arrays: every member has a position, in order of replicaId, and the quorum arithmetic speaks of
- * positions. Immutable.
- */
+/** An immutable membership as arrays, for {@link Quorum}. Each member has a position, in order of replica id. */
 final class Replicas {
     private record Key(Membership membership, long selfId) {}
 
@@ -19,7 +16,7 @@ final class Replicas {
             new SharedValues<>(key -> new Replicas(key.membership, key.selfId));
 
     private final Membership membership;
-    /** All members, ascending; those that only the outgoing configuration has included. */
+    /** All member ids, ascending, including those that are only in the outgoing configuration. */
     private final long[] ids;
     /** Positions of the voters and witnesses. */
     private final int[] incoming;
@@ -89,7 +86,7 @@ final class Replicas {
         return contains(incoming, positionOf(id));
     }
 
-    /** True if the member at {@code position} counts in decisions, in either configuration. */
+    /** Whether the member at {@code position} votes in either configuration. */
     boolean isVoter(int position) {
         return contains(incoming, position) || contains(outgoing, position);
     }

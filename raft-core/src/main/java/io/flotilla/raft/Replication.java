@@ -14,26 +14,29 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A leader's sending to all other members, and what their answers add up to (thesis §3.5, §10.2.1). */
+/**
+ * A leader's log replication: it sends to all other members, and computes quorums from their responses (thesis §3.5,
+ * §10.2.1).
+ */
 final class Replication {
     private final Raft raft;
     private final RaftLog log;
-    /** Learners with ids above this one are not spoken to. */
+    /** Nothing is sent to learners with a higher id. */
     private long maxCommittedReplicaId;
-    /** The end of the log when the last heartbeats left: who has this much is current. */
+    /** The last index when the last heartbeats were sent. A member that has reached it counts as caught up. */
     private long lastIndexAtHeartbeat = Long.MAX_VALUE;
 
     private long markNs;
-    /** The membership in force; what follows is by position in it. */
+    /** The current membership. The arrays below are indexed by position in it. */
     private Replicas replicas;
-    /** Null at this replica's own. */
+    /** Null at this replica's position. */
     private @Nullable Progress[] progresses = {};
 
     private long[] values = {};
     private long[] scratch = {};
     private boolean[] active = {};
 
-    /** The blocks last cut from memory, which the next member usually wants too; empty for none. */
+    /** The blocks last read from memory, cached because the next member usually needs the same; empty for none. */
     private List<EntryBlock> cut = List.of();
 
     private long cutFrom;
@@ -48,7 +51,9 @@ final class Replication {
         updateCommittedMembers();
     }
 
-    /** Another membership is in force: who stays keeps its progress, who is new begins at the end of the log, who left is forgotten. */
+    /**
+     * Adopts a new membership. Remaining members keep their progress, and new ones are probed from the end of the log.
+     */
     void onMembership() {
         Replicas before = replicas;
         @Nullable Progress[] known = progresses;
@@ -73,13 +78,12 @@ final class Replication {
                 && (was.storeIncarnation() == is.storeIncarnation() || was.role() == MemberRole.VOTER);
     }
 
-    /** Learners whose entry is committed are spoken to from now on: until then their ids may go to others. */
+    /** Allows sending to learners whose membership entry is committed. Until then, their ids could be reassigned. */
     void updateCommittedMembers() {
         MembershipLog memberships = log.memberships();
         maxCommittedReplicaId = memberships.committed(log.commit()).membership().highestReplicaId();
     }
 
-    /** True if the member at {@code position} may be told anything. */
     private boolean mayContact(int position) {
         return replicas.idAt(position) <= maxCommittedReplicaId || replicas.isVoter(position);
     }
@@ -112,7 +116,7 @@ final class Replication {
         return position < 0 ? null : progresses[position];
     }
 
-    /** The progress of a member that was heard just now; null for one that the membership in force does not have. */
+    /** Marks a member as active and returns its progress; null for a non-member. */
     @Nullable
     Progress heard(long id) {
         int position = replicas.positionOf(id);
@@ -130,7 +134,7 @@ final class Replication {
         markNs = raft.nowNs();
     }
 
-    /** A member answered: notes whether it has what the log had when it was last spoken to. */
+    /** Marks a responding member as caught up if it has reached {@link #lastIndexAtHeartbeat}. */
     void noteCurrent(Progress progress) {
         if (raft.nowNs() - markNs > raft.config().electionTimeoutNs() / 2) {
             moveMark(); // supporting members get no heartbeats
@@ -140,7 +144,7 @@ final class Replication {
         }
     }
 
-    /** True if a member had the log's end within the last election timeout, and its state machine is restored. */
+    /** Whether a member was caught up within the last election timeout, and is not restoring a snapshot. */
     boolean isCurrent(long id) {
         Progress progress = progress(id);
         return progress != null
@@ -148,7 +152,7 @@ final class Replication {
                 && progress.isCurrentSince(raft.nowNs() - raft.config().electionTimeoutNs());
     }
 
-    /** True if a quorum was heard since the last call; this replica hears itself. */
+    /** Whether a quorum, counting this replica, has been active since the last call. */
     boolean wasQuorumHeard() {
         if (replicas.self() >= 0) {
             active[replicas.self()] = true;
@@ -167,7 +171,7 @@ final class Replication {
         java.util.Arrays.fill(active, false);
     }
 
-    /** The time of a suspension does not count as silence. */
+    /** Excludes the time of a suspension from the members' timeouts. */
     void resume(long suspendedNs) {
         forgetAnswers();
         for (Progress progress : progresses) {
@@ -206,7 +210,10 @@ final class Replication {
         return lowest;
     }
 
-    /** The voter that could lead soonest: heard most lately, to a heartbeat or so, and furthest of those; 0 for none. */
+    /**
+     * The voter with the highest match index that has responded since {@code heardSinceNs} and is not restoring; 0 for
+     * none.
+     */
     long successor(long heardSinceNs) {
         Progress best = null;
         for (int i = 0; i < progresses.length; i++) {
@@ -245,7 +252,7 @@ final class Replication {
         return lowest;
     }
 
-    /** True if a member does not know a commit index up to {@code limit} that it could know. */
+    /** Whether a member could be sent a higher commit index, considering only indexes up to {@code limit}. */
     boolean isCommitLagging(long limit) {
         for (Progress progress : progresses) {
             if (progress != null && progress.sentCommit() < Math.min(limit, commitFor(progress))) {
@@ -255,7 +262,7 @@ final class Replication {
         return false;
     }
 
-    /** True if every member has the whole log, and every message to it that says so was sent. */
+    /** Whether every member has the whole log, and was sent a commit index that covers it. */
     boolean isEveryoneUpToDate() {
         for (Progress progress : progresses) {
             if (progress != null
@@ -268,13 +275,16 @@ final class Replication {
         return true;
     }
 
-    /** Tells what is under way to members that were heard lately; those that are silent keep what their windows hold. */
-    void tell(GaugeSink backlog) {
+    /**
+     * Reports the messages in flight to responsive members. The windows of other members never drain, so they are left
+     * out.
+     */
+    void tell(GaugeSink gauges) {
         for (Progress progress : progresses) {
             if (progress != null
                     && raft.nowNs() - progress.heardAtNs() < raft.config().electionTimeoutNs()) {
-                backlog.add("replicates_in_flight", progress.inflights().count());
-                backlog.add("replicate_bytes_in_flight", progress.inflights().bytes());
+                gauges.add("replicates_in_flight", progress.inflights().count());
+                gauges.add("replicate_bytes_in_flight", progress.inflights().bytes());
             }
         }
     }
@@ -297,7 +307,7 @@ final class Replication {
         }
     }
 
-    /** A member that has nothing yet may not be started: its host is told that it belongs to the group. */
+    /** Invites a member that has acknowledged nothing, because its host may not have started the replica yet. */
     private void invite(long id) {
         Member member = replicas.membership().members().get(id);
         if (member != null && member.storeIncarnation() != 0) {
@@ -312,7 +322,7 @@ final class Replication {
         }
     }
 
-    /** Asks voters for a ReadIndex round: those at the positions that {@code chosen} has, or all if it is empty. */
+    /** Sends the heartbeats of a ReadIndex round to the voters marked in {@code chosen}, or to all if it is empty. */
     void askVoters(long readSequence, boolean[] chosen) {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
@@ -323,10 +333,10 @@ final class Replication {
     }
 
     /**
-     * The first voters, by position, that make a quorum with this replica; all that qualify if they make none.
+     * The first voters, by position, that form a quorum with this replica; all eligible ones if they form none.
      *
-     * @param readSequence round that they have answered; 0 for whoever
-     * @param without id of one that does not qualify; 0 for none
+     * @param readSequence a round that they must have answered; 0 for no condition
+     * @param without the id of a voter to exclude; 0 for none
      */
     boolean[] readQuorum(long readSequence, long without) {
         boolean[] members = new boolean[progresses.length];
@@ -369,7 +379,7 @@ final class Replication {
         return true;
     }
 
-    /** Speaks to the members that do not know the commit index. */
+    /** Sends a heartbeat to the members that lack the commit index. */
     void sendCommitIndex(long readSequence) {
         for (Progress progress : progresses) {
             if (progress != null && progress.sentCommit() < commitFor(progress)) {
@@ -378,7 +388,7 @@ final class Replication {
         }
     }
 
-    /** A member's log differs, or is shorter: looks further back, by whole terms (thesis §3.5, last paragraph). */
+    /** Handles a rejected append by probing further back, skipping whole terms (thesis §3.5, last paragraph). */
     void refused(ReplicateReject message) {
         Progress progress = heard(message.from());
         if (progress == null || !progress.isRefusalCurrent(message.rejectedIndex())) {
@@ -399,7 +409,7 @@ final class Replication {
         }
     }
 
-    /** The store has answered for a member; what it no longer has needs a snapshot. */
+    /** Sends the entries that the store has read for a member. If they were compacted, the member needs a snapshot. */
     void rangeRead(RangeRead read) {
         Progress progress = progress(read.member());
         if (progress == null || progress.state() != Progress.State.READING || progress.next() != read.low()) {
@@ -428,7 +438,7 @@ final class Replication {
                 blocks = new ArrayList<>();
                 bytes = 0;
                 if (!progress.inflights().hasRoom()) {
-                    // The rest is asked for again when what is under way has arrived.
+                    // The rest is read again once the window has space.
                     break;
                 }
             }
@@ -440,7 +450,7 @@ final class Replication {
         }
     }
 
-    /** The part of a stored block in {@code [low, high)}; null if there is none. What is stored must be what this log says. */
+    /** The part of a stored block in {@code [low, high)}, or null. Throws if its term differs from this log's. */
     private @Nullable EntryBlock usable(EntryBlock block, long low, long high) {
         long from = Math.max(block.firstIndex(), low);
         long to = Math.min(block.lastIndex() + 1, high);
@@ -454,7 +464,7 @@ final class Replication {
         return block.slice(from, to, raft.groupUid());
     }
 
-    /** Sends to every member what it may be sent now. */
+    /** Sends entries to every member, as far as its state and window allow. */
     void send() {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
@@ -480,7 +490,7 @@ final class Replication {
         while (progress.state() == Progress.State.REPLICATE
                 && progress.next() <= sendLimit(progress)
                 && progress.inflights().hasRoom()) {
-            // A block that is compacted in part stays in memory whole: what it follows may be known no more.
+            // A partly compacted block stays in memory whole, but the term before it may no longer be known.
             if (progress.next() < log.memory().firstIndex() || progress.next() < log.firstIndex()) {
                 readOrGiveUp(progress);
             } else {
@@ -490,7 +500,7 @@ final class Replication {
         }
     }
 
-    /** One message at the point that is being tried, with entries if they are at hand. */
+    /** Sends one probe at the next index, with entries if they are in memory. */
     private void probe(Progress progress) {
         long next = progress.next();
         if (next < log.firstIndex()) {
@@ -573,7 +583,7 @@ final class Replication {
                         readSequence));
     }
 
-    /** What a member may be told without entries: no more than it surely has. */
+    /** The commit index for a heartbeat, capped at the member's match index. */
     private long commitFor(Progress progress) {
         return Math.min(progress.match(), log.commit());
     }

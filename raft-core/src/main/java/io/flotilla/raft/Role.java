@@ -16,8 +16,8 @@ import io.flotilla.model.Message.TimeoutNow;
 import io.flotilla.model.Message.VoteResponse;
 
 /**
- * What a replica does while it has one role. What belongs to the role is here and dies with the object; what outlives it is
- * in {@link Raft}. Messages that arrive here are of the present term (but a granted {@link PreVoteResponse}).
+ * The behaviour and state of one role. State that outlives a role change is in {@link Raft}. Messages that arrive here
+ * are of the current term, except for a granted {@link PreVoteResponse}.
  */
 abstract class Role {
     private final Raft raft;
@@ -45,8 +45,8 @@ abstract class Role {
 
     abstract void onRead(long readId, int callers);
 
-    /** Tells what is held for others; what all roles hold is told elsewhere. */
-    void tell(GaugeSink backlog) {}
+    /** Reports the gauges that are specific to this role. */
+    void tell(GaugeSink gauges) {}
 
     void onReplicateAck(ReplicateAck message) {
         raft.ignore(message, "not the leader");
@@ -60,13 +60,13 @@ abstract class Role {
         raft.ignore(message, "not the leader");
     }
 
-    /** Too late: the question is decided. */
+    /** Ignores a late response. */
     void onPreVoteResponse(PreVoteResponse message) {}
 
-    /** Too late: the election is decided. */
+    /** Ignores a late response. */
     void onVoteResponse(VoteResponse message) {}
 
-    /** Not the leader: says so, if its term may be told. */
+    /** Rejects the request, because this replica is not the leader. */
     void onReadIndexRequest(ReadIndexRequest message) {
         raft.refuseRead(message.from(), message.requestId());
     }
@@ -83,17 +83,20 @@ abstract class Role {
         raft.ignore(message, "not a follower");
     }
 
-    /** An input that is for leaders: what the engine gives to every replica alike passes silently. */
+    /**
+     * Ignores an input for leaders. Only those that the engine does not give to every replica are reported to the
+     * observer.
+     */
     void onInput(LocalInput input) {
         if (input instanceof LocalInput.Propose || input instanceof LocalInput.RangeRead) {
             raft.ignore(input, "not the leader");
         }
     }
 
-    /** Another membership is in force: {@link Raft#replicas} has changed. */
+    /** Called when {@link Raft#replicas} has changed. */
     void onMembership() {}
 
-    /** More is durable here: entries, or term and vote. */
+    /** Called when a write of entries, or of the term and vote, has become durable. */
     void onDurable() {}
 
     /** See {@link Support#reliesOnPulses}. */
@@ -106,16 +109,16 @@ abstract class Role {
         return false;
     }
 
-    /** End of a round: says what the whole round adds up to. */
+    /** Does the work that was batched since the last update. */
     void flush() {}
 
     /** Frees buffers before the replica is suspended. */
     void shrink() {}
 
-    /** The role ends: gives back what waits in it. */
+    /** Called when the role ends. Drops its pending reads. */
     void leave() {}
 
-    /** Lowest index that someone may still ask this role for. */
+    /** The lowest index that another member may still need from this replica. */
     long neededFrom() {
         return Long.MAX_VALUE;
     }
@@ -134,7 +137,7 @@ abstract class Role {
             case TIMEOUT_NOW -> onTimeoutNow((TimeoutNow) message);
             case MATCHED_BY_ALL -> onMatchedByAll((MatchedByAll) message);
             case SNAPSHOT_OFFER -> onSnapshotOffer((SnapshotOffer) message);
-            case INVITE -> {} // this replica is there already
+            case INVITE -> {} // this replica is already started
             case PRE_VOTE, REQUEST_VOTE, REMOVED -> raft.ignore(message, "not handled by any role");
         }
     }

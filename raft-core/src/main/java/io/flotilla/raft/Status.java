@@ -1,6 +1,6 @@
 package io.flotilla.raft;
 
-/** Says in words why a replica does not move. */
+/** Describes why a replica makes no progress. */
 final class Status {
     private static final long NANOS_PER_MS = 1_000_000;
 
@@ -28,43 +28,43 @@ final class Status {
     }
 
     private static String ofLeader(Raft raft, Leader leader, long nowNs) {
-        StringBuilder words = new StringBuilder();
+        StringBuilder text = new StringBuilder();
         RaftLog log = raft.log();
         if (raft.transferTarget() != 0) {
-            add(words, "transferring leadership to replica " + raft.transferTarget());
+            add(text, "transferring leadership to replica " + raft.transferTarget());
         }
         if (log.commit() < log.lastIndex()) {
-            add(words, "waiting for a quorum: " + pointers(log));
+            add(text, "waiting for a quorum: " + pointers(log));
         }
         Replicas replicas = raft.replicas();
         if (!raft.membership().witnesses().isEmpty() && WitnessFeed.secondCopy(raft, leader.replication(), nowNs) < 0) {
-            add(words, "new data has a single copy, because no other full replica is keeping up");
+            add(text, "new data has a single copy, because no other full replica is keeping up");
         }
         for (int i = 0; i < replicas.size(); i++) {
             Progress progress = leader.replication().progress(replicas.idAt(i));
             if (progress != null) {
-                addProgress(words, raft, progress, nowNs);
+                addProgress(text, raft, progress, nowNs);
             }
         }
-        return words.isEmpty() ? "ok" : words.toString();
+        return text.isEmpty() ? "ok" : text.toString();
     }
 
-    private static void addProgress(StringBuilder words, Raft raft, Progress progress, long nowNs) {
+    private static void addProgress(StringBuilder text, Raft raft, Progress progress, long nowNs) {
         if (!progress.wasHeardSince(
                 nowNs - raft.config().electionTimeoutNs() + 1, raft.log().lastIndex())) {
             long silentNs = nowNs - progress.heardAtNs();
-            add(words, "replica " + progress.id() + " has not responded for " + silentNs / NANOS_PER_MS + " ms");
+            add(text, "replica " + progress.id() + " has not responded for " + silentNs / NANOS_PER_MS + " ms");
         }
         if (progress.isRestoring()) {
-            add(words, "replica " + progress.id() + " has not yet reported that its snapshot is restored");
+            add(text, "replica " + progress.id() + " has not yet reported that its snapshot is restored");
         }
         if (progress.state() == Progress.State.SNAPSHOT) {
             add(
-                    words,
+                    text,
                     "replica " + progress.id() + " needs a snapshot: its match index is " + progress.match()
                             + ", the log begins at " + raft.log().firstIndex());
         } else if (progress.state() != Progress.State.REPLICATE) {
-            add(words, "replica " + progress.describe());
+            add(text, "replica " + progress.describe());
         }
     }
 
@@ -72,7 +72,7 @@ final class Status {
         return "commit " + log.commit() + ", durable " + log.durableIndex() + ", last " + log.lastIndex();
     }
 
-    private static void add(StringBuilder words, String more) {
-        words.append(words.isEmpty() ? "" : "; ").append(more);
+    private static void add(StringBuilder text, String more) {
+        text.append(text.isEmpty() ? "" : "; ").append(more);
     }
 }

@@ -28,7 +28,7 @@ public final class Support {
     /** The heartbeats that a leader needs. */
     public enum Heartbeats {
         NONE,
-        /** No timer depends on them, so they may wait for their turn. */
+        /** No timer depends on them, so they may be delayed by pacing. */
         PACED,
         /** One round per heartbeat interval. */
         REGULAR

@@ -5,7 +5,7 @@ import io.flotilla.raft.Support.Liveness;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What the {@link Support} of all members adds up to for a leader. */
+/** Aggregates the {@link Support} of all members for a leader. */
 final class Supporters {
     private Supporters() {}
 

@@ -54,7 +54,7 @@ public final class Suspension {
         return Quorum.active(present, replicas.incoming(), replicas.outgoing()) ? partners : null;
     }
 
-    /** Silence alone is not enough, because paced heartbeats may not have asked the member yet. */
+    /** A timeout alone is not enough, because a paced heartbeat may not have been sent to the member yet. */
     private boolean isUnresponsive(Progress progress, long nowNs) {
         return progress.unansweredRounds() >= UNRESPONSIVE_ROUNDS
                 && new Support(raft).hasTimedOut(progress.id(), nowNs);

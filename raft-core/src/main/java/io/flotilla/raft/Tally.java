@@ -4,7 +4,10 @@ import io.flotilla.raft.Quorum.Vote;
 import io.flotilla.raft.Quorum.VoteResult;
 import java.util.Arrays;
 
-/** The votes of one election. The first answer of a member counts; others have no say, a candidate that is no member neither. */
+/**
+ * The votes of one election. Only a member's first response counts. Non-members do not count, even the candidate
+ * itself.
+ */
 final class Tally {
     private final Replicas replicas;
     private final Vote[] votes;
@@ -15,7 +18,7 @@ final class Tally {
         Arrays.fill(votes, Vote.UNKNOWN);
     }
 
-    /** Counts an answer. @return how the election stands now */
+    /** Counts a response, and returns the result so far. */
     VoteResult count(long from, boolean granted) {
         int position = replicas.positionOf(from);
         if (position >= 0 && votes[position] == Vote.UNKNOWN) {
@@ -24,7 +27,7 @@ final class Tally {
         return Quorum.votes(votes, replicas.incoming(), replicas.outgoing());
     }
 
-    /** Who has not answered, in words. */
+    /** The ids of the voters that have not responded, separated by commas. */
     String silent() {
         StringBuilder silent = new StringBuilder();
         for (int i = 0; i < votes.length; i++) {

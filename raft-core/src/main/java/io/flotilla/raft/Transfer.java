@@ -1,9 +1,10 @@
 package io.flotilla.raft;
 
 /**
- * A hand-over of leadership that is under way (thesis §3.10). Outlives the leader's role: that another leads is learned as a follower.
+ * A leadership transfer in progress (thesis §3.10). It outlives the leader role, because the replica learns the
+ * outcome as a follower.
  *
- * @param target who is to lead
+ * @param target the intended leader
  * @param deadlineNs when to give up
  */
 record Transfer(long target, long deadlineNs) {}
