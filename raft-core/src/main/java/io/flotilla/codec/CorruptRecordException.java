@@ -1,6 +1,6 @@
 package io.flotilla.codec;
 
-/** Stored bytes (a membership entry, a small record of the store) are not what was written. */
+/** Stored bytes, such as a membership entry or a metadata record, are corrupt. */
 public final class CorruptRecordException extends RuntimeException {
     /** @param message what was found and what was expected */
     public CorruptRecordException(String message) {

@@ -10,11 +10,11 @@ import java.util.zip.CRC32C;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * A frame being built: bytes of its own with foreign byte ranges between them.
+ * A frame being built: an owned buffer, interleaved with references to foreign byte ranges.
  *
  * <pre>
- * own     | header and records | more records |   grows in steps of 4, up to the longest frame
- * foreign                      ^ block        ^ block      each remembers the own position that it stands before
+ * own     | header and records | more records |   grows by a factor of 4, up to the frame limit
+ * foreign                      ^ block        ^ block      each records where it is inserted
  * </pre>
  *
  * <p>The own bytes belong to this buffer and are overwritten by the next {@link #begin}; a transport copies them in
@@ -37,7 +37,7 @@ final class FrameBuffer {
     private int[] foreignLength = new int[INITIAL_FOREIGN];
     private int[] foreignBefore = new int[INITIAL_FOREIGN];
 
-    /** Starts an empty frame, whatever was there. */
+    /** Discards the contents, and starts an empty frame. */
     void begin(FrameType newType) {
         type = newType;
         position = FrameCodec.HEADER_LENGTH;
@@ -66,7 +66,7 @@ final class FrameBuffer {
         return own;
     }
 
-    /** Makes room for {@code size} own bytes and answers where they begin; the caller fills all of them. */
+    /** Reserves {@code size} own bytes and returns their offset. The caller must fill all of them. */
     int reserve(int size) {
         int start = position;
         int needed = start + size;
@@ -77,7 +77,9 @@ final class FrameBuffer {
         return start;
     }
 
-    /** Appends bytes: a reference to long ones, which must not change until the frame was sent, and a copy of short ones. */
+    /**
+     * Appends bytes. Short ranges are copied. Long ones are referenced, and must not change until the frame is sent.
+     */
     void append(byte[] array, int offset, int length) {
         if (length < Limits.REFERENCE_BLOCK_BYTES) {
             int start = reserve(length);
@@ -137,7 +139,7 @@ final class FrameBuffer {
         appendLong(point.commits());
     }
 
-    /** Fills in header and checksum and hands out the pieces. */
+    /** Writes the header and checksum, and puts the frame's byte ranges into {@code parts}. */
     void finish(FrameParts parts) {
         int length = length();
         if (length > type.maxBytes()) {

@@ -32,11 +32,12 @@ public final class FrameCodec {
     private FrameCodec() {}
 
     /**
-     * Checks the header at {@code offset}, of which at least {@link #HEADER_LENGTH} bytes are there, before anything is
-     * allocated for the frame.
+     * Validates the header at {@code offset}, before anything is allocated for the frame. At least {@link
+     * #HEADER_LENGTH} bytes must be available.
      *
-     * @return the length of the whole frame in bytes, within the cap of its type; unknown types have the cap of control frames
-     * @throws BadFrameException if version, flags or length cannot be
+     * @return the length of the whole frame in bytes, within the limit of its type; unknown types have the limit of
+     *     control frames
+     * @throws BadFrameException if the version, flags or length are invalid
      */
     public static int checkHeader(DirectBuffer buffer, int offset) throws BadFrameException {
         int version = buffer.getByte(offset + VERSION_OFFSET) & 0xFF;
@@ -65,7 +66,7 @@ public final class FrameCodec {
     /**
      * Checks a whole frame: header, length and checksum.
      *
-     * @throws BadFrameException if anything of it is not as it must be
+     * @throws BadFrameException if any of them is invalid
      */
     public static void checkFrame(DirectBuffer buffer, int offset, int length, FrameChecksum checksum)
             throws BadFrameException {

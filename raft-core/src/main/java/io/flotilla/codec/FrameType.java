@@ -3,13 +3,13 @@ package io.flotilla.codec;
 import io.flotilla.config.Limits;
 import org.jspecify.annotations.Nullable;
 
-/** The kinds of frame of protocol version 1, each with the most bytes that one may have. */
+/** The frame types of protocol version 1, each with its size limit. */
 public enum FrameType {
-    /** First frame of either side of a connection: who one is and what one speaks. */
+    /** The first frame from each side of a connection: the sender's identity, versions and features. */
     HANDSHAKE(1, Limits.MAX_HANDSHAKE_BYTES, true),
-    /** Answers a handshake with a refusal; the connection closes behind it. */
+    /** Rejects a handshake. The connection is then closed. */
     HANDSHAKE_REFUSED(2, Limits.MAX_HANDSHAKE_BYTES, true),
-    /** Raft messages among which are entries. */
+    /** Raft messages that include entries. */
     MESSAGES(3, Limits.MAX_FRAME_BYTES, false),
     /** Raft messages without entries: votes, acks, heartbeats. */
     CONTROL(4, Limits.MAX_CONTROL_FRAME_BYTES, true),
@@ -17,9 +17,9 @@ public enum FrameType {
     REQUEST(5, Limits.MAX_FRAME_BYTES, false),
     /** Answers to forwarded requests. */
     RESPONSE(6, Limits.MAX_FRAME_BYTES, false),
-    /** What hosts say about themselves: pins, liveness. */
+    /** Host-level messages, such as store incarnations and liveness. */
     HOST(7, Limits.MAX_CONTROL_FRAME_BYTES, true),
-    /** Groups asleep; nothing sends it yet. */
+    /** Reserved, and never sent. Hibernation uses records of HOST and REQUEST frames. */
     ASLEEP(8, Limits.MAX_CONTROL_FRAME_BYTES, true);
 
     private static final FrameType[] BY_CODE = values();
@@ -44,7 +44,7 @@ public enum FrameType {
         return code;
     }
 
-    /** Most bytes of a frame of this type, outer header included. */
+    /** The size limit of a frame of this type, including the outer header. */
     public int maxBytes() {
         return maxBytes;
     }

@@ -9,7 +9,7 @@ import io.flotilla.spi.FrameParts;
 import java.util.List;
 
 /**
- * Builds one frame after another for one target host: {@link #begin}, {@code add} until it answers false, {@link #finish},
+ * Builds one frame after another for one target host: {@link #begin}, {@code add} until it returns false, {@link #finish},
  * send. Blocks and payloads of at least {@link Limits#REFERENCE_BLOCK_BYTES} go in by reference, the rest is copied into a
  * buffer that the next {@code begin} overwrites. Reused; owned by one thread.
  */
@@ -19,17 +19,17 @@ public final class FrameWriter {
     private int runKind;
     private int runStart;
 
-    /** Makes a writer that stands at the beginning of an empty CONTROL frame. */
+    /** Creates a writer with an empty CONTROL frame. */
     public FrameWriter() {
         begin(FrameType.CONTROL);
     }
 
-    /** The frame that a message belongs into: MESSAGES for a {@link Replicate} with entries, CONTROL for all else. */
+    /** The frame type for a message: MESSAGES for a {@link Replicate} with entries, otherwise CONTROL. */
     public static FrameType typeOf(Message message) {
         return message instanceof Replicate m && !m.blocks().isEmpty() ? FrameType.MESSAGES : FrameType.CONTROL;
     }
 
-    /** Drops what was not finished and begins an empty frame. */
+    /** Discards any unfinished frame, and starts an empty one. */
     public void begin(FrameType newType) {
         type = newType;
         runKind = 0;

@@ -16,11 +16,10 @@ public final class GroupUid {
     private GroupUid() {}
 
     /**
-     * Hashes deployment, group id and founding membership: founders that were told different members make different
-     * groups. The first 8 bytes, little endian, of SHA-256 over {@code "flotilla group 1"}, i32 length and UTF-8 of
+     * Hashes deployment, group id and initial membership, so hosts that bootstrap with different members form different groups. The first 8 bytes, little endian, of SHA-256 over {@code "flotilla group 1"}, i32 length and UTF-8 of
      * deployment, i64 groupId, {@link MembershipCodec} bytes; never 0.
      */
-    public static long of(String deployment, long groupId, Membership founding) {
+    public static long of(String deployment, long groupId, Membership initial) {
         byte[] name = deployment.getBytes(StandardCharsets.UTF_8);
         ByteBuffer head = ByteBuffer.allocate(DOMAIN.length + Integer.BYTES + name.length + Long.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN)
@@ -30,18 +29,18 @@ public final class GroupUid {
                 .putLong(groupId);
         MessageDigest sha256 = sha256();
         sha256.update(head.array());
-        return first(sha256.digest(MembershipCodec.encode(founding)));
+        return first(sha256.digest(MembershipCodec.encode(initial)));
     }
 
     /**
-     * The identity of a group that begins with a snapshot of another: of the founders' hash, and what tells the snapshot from others. Hosts that import
-     * another file, or found the group without one, belong to another group.
+     * The identity of a group that starts from an imported snapshot: a hash of its {@link #of bootstrap uid} and the
+     * snapshot's identity. Hosts that import another snapshot, or bootstrap without one, form a different group.
      */
-    public static long ofImport(long founded, long sourceUid, long index, long term) {
+    public static long ofImport(long bootstrapUid, long sourceUid, long index, long term) {
         ByteBuffer parts = ByteBuffer.allocate(IMPORT_DOMAIN.length + 4 * Long.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .put(IMPORT_DOMAIN)
-                .putLong(founded)
+                .putLong(bootstrapUid)
                 .putLong(sourceUid)
                 .putLong(index)
                 .putLong(term);

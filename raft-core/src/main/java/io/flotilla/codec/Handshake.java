@@ -3,21 +3,22 @@ package io.flotilla.codec;
 import io.flotilla.model.StorePoint;
 
 /**
- * How a host opens a connection, and how the other answers.
+ * The first frame that each side of a connection sends.
  *
- * @param minVersion oldest protocol version that the sender speaks, within 0..65535
- * @param maxVersion newest one
- * @param deployment name of the deployment
- * @param hostId name of the sender
+ * @param minVersion the oldest protocol version that the sender supports, within 0..65535
+ * @param maxVersion the newest one
+ * @param deployment the name of the deployment
+ * @param hostId the sender
  * @param storeIncarnation of the sender's store
  * @param processIncarnation of the sender's process
  * @param lane what the connection is for
- * @param maxFrameBytes longest frame that the sender takes
- * @param features bit set of what the sender can do beyond version 1
- * @param targetHostId whom the sender believes to speak to
- * @param address where the sender can be reached, {@code host:port}; empty if it does not say so
- * @param store how far the sender's store has come; {@link StorePoint#NONE} if it does not say so
- * @param seen how far the sender has seen a store of the receiver come, the present one or another; {@link StorePoint#NONE} if it never did
+ * @param maxFrameBytes the longest frame that the sender accepts
+ * @param features the sender's feature bits
+ * @param targetHostId the host that the sender expects at the other end
+ * @param address the sender's advertised {@code host:port}; empty if not given
+ * @param store the position of the sender's store; {@link StorePoint#NONE} if not given
+ * @param seen the last position that the sender saw of the receiver's store, in any incarnation; {@link
+ *     StorePoint#NONE} if none
  */
 public record Handshake(
         int minVersion,
@@ -33,13 +34,16 @@ public record Handshake(
         String address,
         StorePoint store,
         StorePoint seen) {
-    /** Feature: knows changes of the membership and what they write into logs, and fetches snapshots. */
+    /** Feature: supports membership changes and their log entries, and fetches snapshots. */
     public static final long MEMBERSHIP_CHANGES = 1;
 
-    /** Feature: this store holds no founding replicas of its host, and asks to be let in though the host was met with another store. */
+    /**
+     * Feature: this store holds no initial members, and asks to be accepted even if its host is known with another
+     * store.
+     */
     public static final long JOINS = 2;
 
-    /** Feature: says where a group is led to hosts that have no replica of it ({@link HostMessage.LeaderLookup}). */
+    /** Feature: answers {@link HostMessage.LeaderLookup} for hosts that have no replica of a group. */
     public static final long LEADER_LOOKUP = 4;
 
     // Bit 8 is retired and must not be reused: release a3cde04 sends shared ReadIndex rounds to hosts that set it.
@@ -62,10 +66,10 @@ public record Handshake(
     /** Feature: accepts forwarded session commands up to {@link io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES}. */
     public static final long LONG_SESSION_COMMANDS = 1L << 16;
 
-    /** The one protocol version there is. */
+    /** The only protocol version. */
     public static final int PROTOCOL_VERSION = 1;
 
-    /** A handshake that says nothing of addresses and of how far stores had come. */
+    /** Creates a handshake without an address or store positions. */
     public Handshake(
             int minVersion,
             int maxVersion,
@@ -93,7 +97,7 @@ public record Handshake(
                 StorePoint.NONE);
     }
 
-    /** True if it says more than version 1 began with. */
+    /** Whether any of the optional trailing fields is set. */
     boolean hasMore() {
         return !address.isEmpty() || !store.equals(StorePoint.NONE) || !seen.equals(StorePoint.NONE);
     }

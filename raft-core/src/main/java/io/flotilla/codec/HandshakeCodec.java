@@ -8,8 +8,7 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The frames that open a connection. They keep frame version 1 and this beginning for ever; later versions add fields
- * behind it, which older ones ignore.
+ * The frames that open a connection. Their frame version (1) and these fields never change. Later versions append fields, which older ones ignore.
  *
  * <pre>
  * HANDSHAKE                                   HANDSHAKE_REFUSED

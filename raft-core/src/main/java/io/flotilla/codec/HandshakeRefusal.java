@@ -7,6 +7,6 @@ import org.jspecify.annotations.Nullable;
  * Why a handshake was refused.
  *
  * @param reason null for a code that this version does not know
- * @param text in words, without control characters
+ * @param text the message, without control characters
  */
 public record HandshakeRefusal(@Nullable Reason reason, String text) {}

@@ -223,14 +223,14 @@ public final class HostCodec {
             frame.appendByte(other.isAnswer() ? 1 : 0);
             byte[] members = MembershipCodec.encode(other.membership());
             frame.append(members, 0, members.length);
-        } else if (message instanceof RemovalQuery orphan) {
+        } else if (message instanceof RemovalQuery query) {
             kind = ORPHAN;
-            frame.appendLong(orphan.groupId());
-            frame.appendLong(orphan.groupUid());
-            frame.appendLong(orphan.replicaId());
-        } else if (message instanceof LeaderLookup wanted) {
+            frame.appendLong(query.groupId());
+            frame.appendLong(query.groupUid());
+            frame.appendLong(query.replicaId());
+        } else if (message instanceof LeaderLookup lookup) {
             kind = GROUP_WANTED;
-            frame.appendLong(wanted.groupId());
+            frame.appendLong(lookup.groupId());
         } else if (message instanceof LeaderLookupResponse at) {
             kind = GROUP_AT;
             frame.appendLong(at.groupId());

@@ -4,39 +4,49 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.StorePoint;
 import org.jspecify.annotations.Nullable;
 
-/** What hosts tell one another about themselves. */
+/** A host-level message, which is not addressed to a replica. */
 public sealed interface HostMessage {
     /** The sender has durably recorded the receiver's store incarnation. */
     record Pinned(long storeIncarnation) implements HostMessage {}
 
-    /** The sender's process is alive; a new number is a new run of it. */
+    /** The sender's process is alive. A new incarnation means that it has restarted. */
     record Liveness(long processIncarnation) implements HostMessage {}
 
-    /** The sender's store has come so far, durably. Said on every new connection and then about once a second while the store is written. */
+    /**
+     * The durable position of the sender's store. Sent on every new connection, and about once a second while the
+     * store is written.
+     */
     record StoreAt(StorePoint point) implements HostMessage {}
 
     /**
-     * The sender has another group of that number than the one that the receiver has spoken of, since they were founded with different members.
+     * The sender and the receiver have different groups with this id, because they were bootstrapped with different
+     * members.
      *
      * @param groupUid of the sender's group
-     * @param hasCommands commands were applied in it
-     * @param isAnswer the receiver has said so before of its own
+     * @param hasCommands whether the sender's group has applied commands
+     * @param isAnswer whether this replies to the receiver's own report
      * @param membership of the sender's group
      */
     record BootstrapConflict(long groupId, long groupUid, boolean hasCommands, boolean isAnswer, Membership membership)
             implements HostMessage {}
 
-    /** A replica of the sender hears nobody of its group: if it was removed, whoever knows that is to tell it. */
+    /**
+     * A replica of the sender gets no messages from its group. A receiver that knows of its removal sends a removal
+     * notice.
+     */
     record RemovalQuery(long groupId, long groupUid, long replicaId) implements HostMessage {}
 
-    /** Callers of the sender propose in a group of which it has no replica: the receiver answers with {@link LeaderLookupResponse}. */
+    /**
+     * Asks for the leader of a group of which the sender has no replica. The response is a {@link
+     * LeaderLookupResponse}.
+     */
     record LeaderLookup(long groupId) implements HostMessage {}
 
     /**
-     * Where a group is, as the sender's replica knows it.
+     * The leader of a group, as known to the sender's replica.
      *
-     * @param groupUid of the group; 0 if the sender has no replica that takes part
-     * @param leaderHost of the leader's host; empty if none is known
+     * @param groupUid of the group; 0 if the sender has no active replica
+     * @param leaderHost the leader's host id; empty if unknown
      */
     record LeaderLookupResponse(long groupId, long groupUid, String leaderHost) implements HostMessage {}
 
@@ -54,7 +64,7 @@ public sealed interface HostMessage {
      *
      * @param epoch starts at a random value in each process, and rises by one with each notice to the receiver
      * @param notice whether {@code groupId} names a group whose replica on the receiver must wake
-     * @param timeoutMs the silence after which the worker counts as lost
+     * @param timeoutMs the time without a pulse after which the worker counts as lost
      */
     record Pulse(int worker, long epoch, boolean notice, long groupId, int timeoutMs) implements HostMessage {}
 

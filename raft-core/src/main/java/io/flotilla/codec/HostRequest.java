@@ -5,7 +5,7 @@ import io.flotilla.model.MemberSpec;
 import io.flotilla.model.MembershipEdit;
 import java.util.SortedMap;
 
-/** What one host asks of another on behalf of a caller. Answered by exactly one {@link HostResponse} where it does not say otherwise. */
+/** A request from one host to another. It gets exactly one {@link HostResponse}, unless its record says otherwise. */
 public sealed interface HostRequest {
     /** Chosen by the asking host; unique in its process. */
     long requestId();
@@ -69,15 +69,16 @@ public sealed interface HostRequest {
             byte[] file)
             implements HostRequest {}
 
-    /** Hand leadership over to the replica {@code target}. */
+    /** Transfers leadership to the replica {@code target}. */
     record Transfer(long requestId, long groupId, long groupUid, int timeoutMs, long target) implements HostRequest {}
 
     /**
-     * Send a part of the snapshot that replica {@code source} offered.
+     * Requests a chunk of the snapshot that replica {@code source} offered.
      *
-     * @param index last entry that the snapshot holds
+     * @param index the last entry in the snapshot
      * @param checksum of the file that was offered
-     * @param offset of the first byte wanted; the length of the file says that all of it came, and is damaged
+     * @param offset of the first byte wanted. An offset equal to the file's length reports that the received file is
+     *     damaged
      */
     record SnapshotChunk(
             long requestId,
@@ -90,14 +91,17 @@ public sealed interface HostRequest {
             long offset)
             implements HostRequest {}
 
-    /** Say which snapshot the replica there has, if one up to {@code index} or later. Not answered but by {@link SnapshotHeld}. */
+    /**
+     * Asks for a snapshot at {@code index} or later. There is no response, but a receiver that has one sends {@link
+     * SnapshotHeld}.
+     */
     record SnapshotWanted(long requestId, long groupId, long groupUid, int timeoutMs, long index)
             implements HostRequest {}
 
     /**
-     * Replica {@code source} on host {@code hostId} has a snapshot that can be fetched there. Not answered.
+     * Replica {@code source} on host {@code hostId} has a snapshot that can be fetched there. There is no response.
      *
-     * @param index last entry that it holds
+     * @param index the last entry in the snapshot
      * @param term of that entry
      * @param length of the file in bytes
      * @param checksum of the file

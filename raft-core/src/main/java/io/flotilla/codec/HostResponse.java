@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Answers one {@link HostRequest}. */
 public sealed interface HostResponse {
-    /** Of the request. */
+    /** The id of the request. */
     long requestId();
 
     /** The command was committed and applied; fields as in {@link io.flotilla.ProposalResult}. */
@@ -13,19 +13,19 @@ public sealed interface HostResponse {
     record ProposeOk(long requestId, long index, long term, long value, byte @Nullable [] data)
             implements HostResponse {}
 
-    /** Leadership is where it was asked to be. */
+    /** The leadership transfer succeeded. */
     record TransferOk(long requestId) implements HostResponse {}
 
-    /** Bytes of a snapshot, at least one; where they end the next part begins. */
+    /** A snapshot chunk of at least one byte. The next chunk starts where it ends. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
     record SnapshotChunkOk(long requestId, byte[] bytes) implements HostResponse {}
 
     /**
-     * It did not work.
+     * The request failed.
      *
-     * @param code says why, within 0..65535; the engine's own numbering
-     * @param outcome what it may have done
-     * @param message in words; cut to {@link RequestCodec#MAX_TEXT_BYTES}
+     * @param code the engine's failure code, within 0..65535
+     * @param outcome whether the request may have been applied
+     * @param message truncated to {@link RequestCodec#MAX_TEXT_BYTES}
      */
     record Failed(long requestId, int code, Outcome outcome, String message) implements HostResponse {}
 }

@@ -4,7 +4,7 @@ package io.flotilla.codec;
 public enum Lane {
     /** Messages of all groups. */
     MESSAGES(0),
-    /** Snapshot chunks; nothing opens it yet. */
+    /** Reserved for snapshot chunks, and not used yet. */
     SNAPSHOTS(1);
 
     private final int code;

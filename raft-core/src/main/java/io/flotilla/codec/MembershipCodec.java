@@ -17,7 +17,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A membership as bytes: the payload of {@link io.flotilla.model.EntryKind#MEMBERSHIP} entries. One membership has one
- * encoding, on every host: ids ascend, and version 1 is used wherever it can say everything, as it can for founders.
+ * encoding, on every host: ids ascend, and version 1 is used whenever it can represent the membership, as it can for initial members.
  *
  * <pre>
  * u8 version (1)                                          u8 version (2)
@@ -34,16 +34,16 @@ import org.agrona.concurrent.UnsafeBuffer;
  * </pre>
  */
 public final class MembershipCodec {
-    /** The version of founding memberships: groupUid is a hash of its bytes, so they never change. */
+    /** The version of initial memberships. The groupUid is a hash of these bytes, so they must never change. */
     public static final int VERSION = 1;
 
-    /** The version that says all that is known of each member. */
+    /** The version that adds addresses, store incarnations and target roles. */
     public static final int DETAILED_VERSION = 2;
 
     /** The version of groups that use optional features. Release a3cde04 cannot read it. */
     public static final int FEATURES_VERSION = 3;
 
-    /** Members of both halves of a joint membership. */
+    /** The limit for both configurations of a joint membership together. */
     private static final int MAX_REPLICAS = 2 * Limits.MAX_MEMBERS;
 
     private static final List<MemberRole> ROLES =
@@ -51,7 +51,11 @@ public final class MembershipCodec {
 
     private MembershipCodec() {}
 
-    /** The bytes. @throws IllegalArgumentException if there are too many members, or a name or an id that cannot be */
+    /**
+     * Encodes a membership.
+     *
+     * @throws IllegalArgumentException if there are too many members, or a name or an id is invalid
+     */
     public static byte[] encode(Membership membership) {
         int members = membership.members().size();
         if (members > MAX_REPLICAS || membership.all().size() > Limits.MAX_MEMBERS) {
@@ -71,12 +75,20 @@ public final class MembershipCodec {
         return bytes;
     }
 
-    /** The membership in {@code bytes}, which it must fill. @throws CorruptRecordException saying what is wrong */
+    /**
+     * Decodes a membership that fills {@code bytes}.
+     *
+     * @throws CorruptRecordException if the bytes are invalid
+     */
     public static Membership decode(byte[] bytes) {
         return decode(new UnsafeBuffer(bytes), 0, bytes.length);
     }
 
-    /** The membership in {@code length} bytes at {@code offset}. @throws CorruptRecordException saying what is wrong */
+    /**
+     * Decodes a membership of {@code length} bytes at {@code offset}.
+     *
+     * @throws CorruptRecordException if the bytes are invalid
+     */
     public static Membership decode(DirectBuffer buffer, int offset, int length) {
         try {
             PayloadReader reader = new PayloadReader();

@@ -27,12 +27,12 @@ import java.util.List;
 import org.agrona.DirectBuffer;
 
 /**
- * Takes the messages out of MESSAGES and CONTROL frames. Blocks are copied out of the frame, each into an array of its own,
- * and their checksum is checked against the message's groupUid. Reused; owned by one thread.
+ * Decodes MESSAGES and CONTROL frames. Each block is copied into its own array, and its checksum is verified with the
+ * message's groupUid. Reused; owned by one thread.
  *
- * <p>What is checked: every length, truth values, ids at least 1, terms and indexes within {@code [0, 2^62]}, blocks
- * consecutive behind previousIndex with terms that do not fall and do not exceed the message's. Whether the sender may
- * speak for the replica {@code from} is not the codec's to know.
+ * <p>It validates all lengths and booleans, that ids are at least 1, and that terms and indexes are within {@code [0,
+ * 2^62]}. Blocks must be consecutive after previousIndex, with terms that never decrease or exceed the message's. It
+ * does not check that the sending host owns the replica {@code from}.
  */
 public final class MessageDecoder {
     /** Terms and indexes beyond this are refused: arithmetic on them stays far from overflow. */
@@ -43,7 +43,7 @@ public final class MessageDecoder {
     private final RecordWalker records = new RecordWalker();
     private long unknownCount;
 
-    /** Records of unknown kind that were skipped since this decoder was made: a newer peer speaks. */
+    /** The number of records of unknown kind that this decoder has skipped. They come from a newer peer. */
     public long unknownCount() {
         return unknownCount;
     }

@@ -21,7 +21,7 @@ import java.nio.ByteOrder;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Where the fields of each message lie; how many bytes it has is in {@link MessageKind}.
+ * The field offsets of each message. The lengths are in {@link MessageKind}.
  *
  * <pre>
  * every message             then, by kind
@@ -63,7 +63,10 @@ final class MessageLayout {
 
     private MessageLayout() {}
 
-    /** The message's kind. The frequent ones are told by their type: encoding takes half as long as with {@link Message#kind} alone. */
+    /**
+     * The message's kind. Type checks for the frequent kinds halve the encoding time, compared with {@link
+     * Message#kind} alone.
+     */
     static MessageKind kind(Message message) {
         if (message instanceof ReplicateAck) {
             return MessageKind.REPLICATE_ACK;
@@ -75,7 +78,7 @@ final class MessageLayout {
         return message.kind();
     }
 
-    /** Writes a message, of a Replicate all but the blocks. */
+    /** Writes a message, except for the blocks of a Replicate. */
     static void put(UnsafeBuffer target, int offset, MessageKind kind, Message message) {
         target.putLong(offset + GROUP_ID, message.groupId(), LE);
         target.putLong(offset + GROUP_UID, message.groupUid(), LE);

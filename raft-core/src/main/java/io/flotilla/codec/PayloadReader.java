@@ -18,7 +18,7 @@ final class PayloadReader {
     private int position;
     private int end;
 
-    /** Stands at {@code offset}; the end is {@code length} bytes behind it. */
+    /** Starts reading {@code length} bytes at {@code offset}. */
     void wrap(DirectBuffer newBuffer, int offset, int length) throws BadFrameException {
         if (offset < 0 || length < 0 || length > newBuffer.capacity() - offset) {
             throw new BadFrameException(
@@ -108,7 +108,7 @@ final class PayloadReader {
         }
     }
 
-    /** Steps over {@code length} bytes and answers where they begin. */
+    /** Skips {@code length} bytes, and returns their offset. */
     int advance(int length) throws BadFrameException {
         if (length > end - position) {
             throw new BadFrameException("truncated: " + length + " bytes expected, " + (end - position) + " available");

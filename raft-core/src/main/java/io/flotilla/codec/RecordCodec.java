@@ -24,7 +24,7 @@ import java.util.zip.CRC32C;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Small stored records as bytes.
+ * Encodes and decodes metadata records.
  *
  * <pre>
  *   0  u8   version (1)

@@ -28,7 +28,7 @@ final class RecordWalker {
     private int bodyLength;
     private int kind;
 
-    /** Stands before the first record of the frame of {@code length} bytes at {@code offset}. */
+    /** Positions the walker before the first record of the frame of {@code length} bytes at {@code offset}. */
     void wrapFrame(DirectBuffer newBuffer, int offset, int length) throws BadFrameException {
         if (offset < 0 || length < FrameCodec.HEADER_LENGTH || length > newBuffer.capacity() - offset) {
             throw new BadFrameException(
@@ -50,7 +50,7 @@ final class RecordWalker {
         return source.getInt(offset, LE) == length && source.getInt(offset + KIND_OFFSET, LE) == kind;
     }
 
-    /** Moves to the next record; false behind the last. */
+    /** Moves to the next record; false after the last. */
     boolean next() throws BadFrameException {
         if (next == end) {
             return false;

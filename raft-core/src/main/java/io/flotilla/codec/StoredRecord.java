@@ -6,44 +6,47 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.StorePoint;
 import java.util.List;
 
-/** The small records that a host keeps in its store beside the logs. {@link RecordCodec} makes bytes of them. */
+/** The metadata records that a host keeps in its log store. {@link RecordCodec} encodes them. */
 public sealed interface StoredRecord {
     /**
-     * Whose store this is.
+     * The identity of this store's host.
      *
      * @param version of the layout of all records in the store, within 0..65535
-     * @param storeIncarnation made when the store was
+     * @param storeIncarnation generated when the store was created
      */
     record HostRecord(int version, String deployment, String hostId, long storeIncarnation) implements StoredRecord {}
 
     /** Where this host listened when it was last opened. */
     record AddressRecord(String address) implements StoredRecord {}
 
-    /** A replica of this host takes no part until somebody ends that; {@code reason} is cut to {@code Limits.MAX_REASON_BYTES}. */
+    /**
+     * A replica is disabled until its quarantine is lifted. {@code reason} is truncated to {@code
+     * Limits.MAX_REASON_BYTES}.
+     */
     record QuarantineRecord(long groupId, long replicaId, String reason) implements StoredRecord {}
 
-    /** The store incarnation of another host that this one has met and holds to. */
+    /** The store incarnation that this host requires of a peer, as learned in a handshake. */
     record PinRecord(String hostId, long storeIncarnation) implements StoredRecord {}
 
-    /** Another host has said that it pinned this store incarnation of ours. */
+    /** A peer has confirmed that it persisted this host's store incarnation. */
     record PinnedByRecord(String hostId, long storeIncarnation) implements StoredRecord {}
 
-    /** One opening of this host's store, and how far the store came in it. */
+    /** One opening of this host's store, and the position that the store reached in it. */
     record OpeningRecord(StorePoint point) implements StoredRecord {}
 
-    /** How far a store had come as another host knows it: that host's own store, or, where it contradicts this one, ours. */
+    /** A store position that a peer reported: that of its own store, or one of this store that reveals a rollback. */
     record SeenRecord(String hostId, StorePoint point) implements StoredRecord {}
 
     /**
      * A replica of this host.
      *
      * @param kindCode of its state machine, within 0..255
-     * @param founding membership the group was founded with
+     * @param founding the group's initial membership
      */
     record GroupRecord(long groupId, long replicaId, long groupUid, int kindCode, Membership founding)
             implements StoredRecord {}
 
-    /** The group has removed this replica of the host for good: nothing is ever started again under its id. */
+    /** This host's replica was permanently removed from the group. Its id is never started again. */
     record RemovedRecord(long groupId, long replicaId, long groupUid) implements StoredRecord {}
 
     /** The settings with which a replica was last started, without initial members. Absent for the defaults. */
@@ -62,23 +65,25 @@ public sealed interface StoredRecord {
     record SessionsRecord(long index, long commandIndex, byte[] table) implements StoredRecord {}
 
     /**
-     * The memberships of a group's log on this host, written with every write that changes them: opening reads no entries. A group without this record
-     * has its founding membership.
+     * The memberships of a group's log on this host. They are written with every log write that changes them, so that
+     * opening needs to read no entries. A group without this record has its initial membership.
      *
      * @param entries ascending by index, at least one
      */
     record MembershipsRecord(long groupId, long groupUid, List<MembershipEntry> entries) implements StoredRecord {}
 
     /**
-     * The newest snapshot of a group's replica on this host: a file of the host's {@code SnapshotStorage}, which was durable before this record.
+     * The newest snapshot of a replica on this host. Its file in the {@code SnapshotStorage} is durable before this
+     * record is.
      *
      * @param name of the file
-     * @param index last entry that it holds
+     * @param index the last entry in the snapshot
      * @param term of that entry
-     * @param commandIndex last command that it holds; entries behind it were none
+     * @param commandIndex the last command in the snapshot; later entries are not commands
      * @param length of the file in bytes
      * @param checksum of the file
-     * @param installing it came from another host, and the state machine has not taken it over yet: whatever it holds counts for nothing
+     * @param installing whether it came from another host and is not restored yet. The state machine's own data is
+     *     invalid until then
      */
     record SnapshotRecord(
             long groupId,

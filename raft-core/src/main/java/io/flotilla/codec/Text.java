@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 final class Text {
     private Text() {}
 
-    /** The longest beginning of {@code text}, of whole characters, that has at most {@code maxBytes} bytes of UTF-8. */
+    /** The longest prefix of whole characters that fits in {@code maxBytes} bytes of UTF-8. */
     static String cut(String text, int maxBytes) {
         if (text.getBytes(StandardCharsets.UTF_8).length <= maxBytes) {
             return text;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @hidden
  */
 public final class AdvertisedAddress {
-    /** Longest one in bytes: as long as a name. */
+    /** The same limit as for names. */
     private static final int MAX_BYTES = 255;
 
     private static final int MAX_PORT = 65_535;

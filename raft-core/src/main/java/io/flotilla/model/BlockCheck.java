@@ -17,7 +17,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** Checks that bytes have the structure of a block, before any of them is believed. */
+/** Validates the structure of an entry block before its bytes are trusted. */
 final class BlockCheck {
     private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -32,7 +32,7 @@ final class BlockCheck {
         return (long) LONGS.get(bytes, position);
     }
 
-    /** The length of the block at {@code offset}, all of whose fields and entry lengths agree. */
+    /** Validates the header and entry lengths of the block at {@code offset}, and returns its length. */
     static int structure(byte[] bytes, int offset, int available) {
         check(available >= HEADER_LENGTH, "a block's length in bytes must be at least ", HEADER_LENGTH, available);
         int version = bytes[offset + VERSION_OFFSET];
@@ -59,7 +59,7 @@ final class BlockCheck {
         return length;
     }
 
-    /** Words are made only for what is wrong: this runs for every entry that arrives or is read. */
+    /** Builds error messages only on failure, because this runs for every entry that is received or read. */
     private static void entries(byte[] bytes, int offset, int length, int count) {
         int position = HEADER_LENGTH;
         for (int i = 0; i < count; i++) {

@@ -5,27 +5,29 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the engine tells a replica's protocol. Never crosses the wire.
+ * An input from the engine to a replica's protocol. It is never sent over the network.
  *
  * @hidden
  */
 public sealed interface LocalInput {
-    /** Time has passed: look at the deadlines. Harmless when early. */
+    /** Checks the deadlines. An early tick is harmless. */
     record Tick() implements LocalInput {}
 
-    /** The host's common heartbeat is due: a leader speaks to every member. */
+    /** The host's heartbeat interval has passed, so a leader sends its heartbeats. */
     record HeartbeatDue() implements LocalInput {}
 
-    /** The short tick for what did not ride on anything: a leader tells members the commit index that they do not know yet. */
+    /** A leader sends the commit index to the members that did not get it with another message. */
     record CommitDue() implements LocalInput {}
 
-    /** A leader tells every member how far all of them have come, if that is news, so that logs can be compacted. */
+    /** A leader sends the lowest match index to all members if it has advanced, so that they can compact their logs. */
     record MatchDue() implements LocalInput {}
 
-    /** Start an election now, whatever the timer says. */
+    /** Starts an election now, regardless of the timer. */
     record Campaign() implements LocalInput {}
 
-    /** Append a block that was built for exactly the next index and the present term; the replica must be leader. */
+    /**
+     * Appends a block that was built for exactly the next index and the current term. The replica must be the leader.
+     */
     record Propose(EntryBlock block) implements LocalInput {}
 
     /** Every write of this group up to {@code writeId} is durable. */
@@ -34,25 +36,30 @@ public sealed interface LocalInput {
     /** The state machine has applied everything up to {@code index}. */
     record Applied(long index) implements LocalInput {}
 
-    /** So many callers wait for a linearizable read; {@code readId} rises and is the engine's name for all that wait together. */
+    /**
+     * Requests a read index for a batch of callers. {@code readId} identifies the batch, and increases with each one.
+     */
     record Read(long readId, int callers) implements LocalInput {
         public Read(long readId) {
             this(readId, 1);
         }
     }
 
-    /** Hand leadership to {@code target} (thesis §3.10). */
+    /** Transfers leadership to {@code target} (thesis §3.10). */
     record Transfer(long target) implements LocalInput {}
 
-    /** Lead no more, whoever follows: the host of this leader can finish nothing, and nobody could take over in order. */
+    /**
+     * Steps down without a successor, because this host cannot make progress and a leadership transfer is not
+     * possible.
+     */
     record StepDown() implements LocalInput {}
 
     /**
-     * Change who belongs to the group; the replica must be leader. What is refused is told by {@link Update#changeRefused}, the rest by the memberships
-     * that follow.
+     * Starts a membership change. The replica must be the leader. A refusal is reported in {@link
+     * Update#changeRefused}, and progress in the memberships that follow.
      *
-     * @param target every host that shall be a member, by hostId
-     * @param stores log stores as this host has met them
+     * @param target the desired members, by hostId
+     * @param stores the store incarnations that this host knows
      * @param features recorded with the first entry of the change; null to keep the current ones
      */
     record Reconfigure(
@@ -64,13 +71,13 @@ public sealed interface LocalInput {
         }
     }
 
-    /** While a change is under way: the log stores that this host has met, for members that have none on record. */
+    /** During a membership change, supplies store incarnations for the members that have none recorded. */
     record StoresKnown(KnownStores stores) implements LocalInput {}
 
     /** Changes the group's features. Ignored unless this replica leads and no membership entry is uncommitted. */
     record SetFeatures(GroupFeatures features) implements LocalInput {}
 
-    /** Timers run again after {@code suspendedNs}. That time does not count as silence of the other members. */
+    /** Resumes the timers after {@code suspendedNs}. That time does not count toward the other members' timeouts. */
     record Resume(long suspendedNs) implements LocalInput {}
 
     /** The leader is presumed dead. A follower forgets it, and so grants pre-votes again. */
@@ -85,6 +92,6 @@ public sealed interface LocalInput {
     /** Answers {@link Update.RangeWanted}: consecutive blocks that begin at or before {@code low}; empty when the store no longer has them. */
     record RangeRead(long member, long low, List<EntryBlock> blocks) implements LocalInput {}
 
-    /** The store may forget entries up to and including {@code index}; the engine has made sure that nobody needs them. */
+    /** Compacts the log up to and including {@code index}. The engine has checked that those entries are not needed. */
     record Compact(long index) implements LocalInput {}
 }

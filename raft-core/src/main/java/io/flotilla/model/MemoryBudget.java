@@ -15,9 +15,9 @@ public final class MemoryBudget {
         this.limitBytes = limitBytes;
     }
 
-    /** Lends {@code bytes}; false, and nothing is lent, if the limit does not allow that. */
+    /** Reserves {@code bytes}. Returns false, and reserves nothing, if that would exceed the limit. */
     public boolean take(long bytes) {
-        // Not add, look and take back: meanwhile others would be refused for what is refused here.
+        // Adding first and then undoing would make concurrent reservations fail needlessly.
         long before = lentBytes.get();
         while (before + bytes <= limitBytes) {
             long found = lentBytes.compareAndExchange(before, before + bytes);
@@ -29,12 +29,12 @@ public final class MemoryBudget {
         return false;
     }
 
-    /** Takes back what was lent. */
+    /** Releases a reservation. */
     public void give(long bytes) {
         lentBytes.addAndGet(-bytes);
     }
 
-    /** Bytes lent now. */
+    /** The bytes that are reserved now. */
     public long lentBytes() {
         return lentBytes.get();
     }

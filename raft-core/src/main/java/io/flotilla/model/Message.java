@@ -3,21 +3,21 @@ package io.flotilla.model;
 import java.util.List;
 
 /**
- * What the replicas of one group say to one another. One record per message; immutable. {@code from} and {@code to} are
- * replica ids, {@code term} is the sender's term (of {@link PreVote} and a granted {@link PreVoteResponse}: the term that would be).
+ * An immutable Raft message between the replicas of one group. {@code from} and {@code to} are replica ids. {@code
+ * term} is the sender's term, except in a {@link PreVote} and a granted {@link PreVoteResponse}, where it is the term
+ * of the proposed election.
  *
- * <p>Two kinds differ in when they may leave. An {@link AfterPersist} message tells another replica what this one will remember, so it may
- * leave only when that is durable (thesis §3.8); the rest may go at once. The protocol keeps the two apart by type.
+ * <p>An {@link AfterPersist} message reveals persistent state, so it is sent only once that state is durable (thesis
+ * §3.8). An {@link Immediate} message may be sent at once.
  *
  * @hidden
  */
 public sealed interface Message {
-    /** A constant of each record. */
     MessageKind kind();
 
     long groupId();
 
-    /** Identity of the group's incarnation; a receiver drops what names another. */
+    /** Identity of the group's incarnation. A receiver drops messages for another one. */
     long groupUid();
 
     long from();
@@ -26,10 +26,10 @@ public sealed interface Message {
 
     long term();
 
-    /** Says what the sender will remember: held back until it is durable. */
+    /** Reveals the sender's term, vote or log, and is held until that is durable. */
     sealed interface AfterPersist extends Message {}
 
-    /** Promises nothing: may leave before anything is durable (thesis §10.2.1). */
+    /** May be sent without waiting for a log write (thesis §10.2.1). */
     sealed interface Immediate extends Message {}
 
     /**
@@ -46,7 +46,7 @@ public sealed interface Message {
         }
     }
 
-    /** Answers {@link PreVote}: {@code term} is the asked term when granted, the answering replica's own when refused. */
+    /** Answers {@link PreVote}. {@code term} is the requested term if granted, and the responder's own if not. */
     record PreVoteResponse(long groupId, long groupUid, long from, long to, long term, boolean granted)
             implements AfterPersist {
         @Override
@@ -56,9 +56,10 @@ public sealed interface Message {
     }
 
     /**
-     * Asks for a vote (thesis §3.4). A promise: the sender has voted for itself.
+     * Requests a vote (thesis §3.4). It implies that the sender has voted for itself.
      *
-     * @param transfer the leader asked for this election, so its lease does not count against it (thesis §4.2.3)
+     * @param transfer whether this is a leadership transfer, which overrides leader stickiness and leases (thesis
+     *     §4.2.3)
      */
     record RequestVote(
             long groupId, long groupUid, long from, long to, long term, long lastIndex, long lastTerm, boolean transfer)
@@ -79,9 +80,9 @@ public sealed interface Message {
     }
 
     /**
-     * Brings entries (thesis §3.5); without blocks it probes, or brings the commit index.
+     * AppendEntries (thesis §3.5). Without blocks, it is a probe or carries the commit index.
      *
-     * @param previousIndex index of the entry before the first one brought
+     * @param previousIndex the index of the entry before the first block
      * @param previousTerm its term; 0 when previousIndex is 0
      * @param commit the leader's commit index
      * @param blocks consecutive blocks from previousIndex + 1; may be empty
@@ -127,10 +128,11 @@ public sealed interface Message {
     }
 
     /**
-     * Refuses a {@link Replicate} whose previous entry differs, with where to look next (thesis §3.5, last paragraph).
+     * Rejects a {@link Replicate} whose previous entry does not match, with a hint for the next probe (thesis §3.5,
+     * last paragraph).
      *
-     * @param rejectedIndex the previousIndex that was refused
-     * @param hintIndex the largest index at or below it that could agree
+     * @param rejectedIndex the previousIndex that was rejected
+     * @param hintIndex the largest index at or below it that could match
      * @param hintTerm the term of the sender's entry there; 0 for none
      */
     record ReplicateReject(
@@ -150,10 +152,10 @@ public sealed interface Message {
     }
 
     /**
-     * Keeps the leader known, and carries a commit index that the receiver surely has.
+     * Asserts leadership, and carries the commit index.
      *
-     * @param commit no more than the receiver's known match
-     * @param readSequence newest ReadIndex round that waits for this receiver's answer; 0 for none (thesis §6.4)
+     * @param commit the commit index, capped at the receiver's match index
+     * @param readSequence the newest ReadIndex round that waits for this receiver's response; 0 for none (thesis §6.4)
      */
     record Heartbeat(long groupId, long groupUid, long from, long to, long term, long commit, long readSequence)
             implements Immediate {
@@ -172,7 +174,10 @@ public sealed interface Message {
         }
     }
 
-    /** Asks the leader, from any replica, for an index at which a read is linearizable (thesis §6.4). {@code requestId} is the asker's. */
+    /**
+     * Asks the leader for an index at which a read is linearizable (thesis §6.4). The sender chooses {@code
+     * requestId}.
+     */
     record ReadIndexRequest(long groupId, long groupUid, long from, long to, long term, long requestId)
             implements AfterPersist {
         @Override
@@ -191,8 +196,8 @@ public sealed interface Message {
     }
 
     /**
-     * Tells a member how far every member is known to have the log, durably: entries up to {@code index} are needed by nobody
-     * else, and may be compacted where the state machine has them too.
+     * Announces that every member has stored the log up to {@code index}. The receiver may compact those entries once
+     * its state machine no longer needs them.
      */
     record MatchedByAll(long groupId, long groupUid, long from, long to, long term, long index) implements Immediate {
         @Override
@@ -210,8 +215,8 @@ public sealed interface Message {
     }
 
     /**
-     * Tells a replica that its group has left it behind for good: a membership that is committed at {@code index} does not have it, and its id never comes
-     * back.
+     * Notifies a replica that it was permanently removed: the membership committed at {@code index} excludes it, and
+     * replica ids are never reused.
      */
     record Removed(long groupId, long groupUid, long from, long to, long term, long index) implements Immediate {
         @Override
@@ -221,10 +226,10 @@ public sealed interface Message {
     }
 
     /**
-     * Tells a host that the group has made it a member, and its replica's id, until that replica answers. Others on the wire could reach a replica that the host
-     * held before its disk was lost; this one counts for {@code store} alone.
+     * Notifies a host that it is a member, and of its replica id. It is repeated until that replica responds. It is
+     * valid only for {@code store}, so that a host that has lost its disk does not start its former replica again.
      *
-     * @param store incarnation of the log store that the membership has on record for the member
+     * @param store the store incarnation that the membership records for the member
      */
     record Invite(long groupId, long groupUid, long from, long to, long term, long store) implements Immediate {
         @Override
@@ -234,12 +239,13 @@ public sealed interface Message {
     }
 
     /**
-     * Tells a member that lacks what the log has forgotten that the sender's host has a snapshot for it, which the member's host fetches part by part.
+     * Offers a snapshot to a member that needs compacted entries. The member's host fetches it in chunks.
      *
-     * @param index last entry that it holds
-     * @param indexTerm term of that entry
-     * @param length of the file in bytes
-     * @param checksum of the file, which tells it from others of the same index: only the same one can be fetched in parts from several tries
+     * @param index the last entry in the snapshot
+     * @param indexTerm the term of that entry
+     * @param length the file's length in bytes
+     * @param checksum the file's checksum. It distinguishes snapshots of the same index, because a transfer can resume
+     *     only with the same file
      */
     record SnapshotOffer(
             long groupId,

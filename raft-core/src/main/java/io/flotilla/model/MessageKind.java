@@ -3,11 +3,11 @@ package io.flotilla.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The kinds of {@link Message}, and what codec, protocol and simulator have to know of each.
+ * The kinds of {@link Message}, with the properties that the codec, the protocol and the simulator need.
  *
- * <p>A new kind is a record in {@link Message}, a constant here with the next code, its fields in {@code codec.MessageLayout} and {@code
- * codec.MessageDecoder} and its handler in {@code raft.Role}. What is forgotten does not build: switches over
- * this enum have no {@code default}, and {@code MessageKindTest} goes over all constants.
+ * <p>To add a kind, add a record in {@link Message}, a constant here with the next code, its fields in {@code
+ * codec.MessageLayout} and {@code codec.MessageDecoder}, and its handler in {@code raft.Role}. An omission fails the
+ * build: switches over this enum have no {@code default}, and {@code MessageKindTest} covers all constants.
  *
  * @hidden
  */
@@ -51,14 +51,14 @@ public enum MessageKind {
         return code;
     }
 
-    /** Bytes of one message on the wire; of a {@link Message.Replicate} without its blocks. */
+    /** The encoded length of one message. For a {@link Message.Replicate}, it excludes the blocks. */
     public int length() {
         return length;
     }
 
     /**
-     * True if who sends it in a term that is new to the receiver leads that term. (Others refuse a read with a {@link
-     * Message.ReadIndexResponse}, too, but only in the asker's own term.)
+     * Whether a message of this kind with a higher term identifies the leader of that term. Non-leaders also send
+     * {@link Message.ReadIndexResponse}, as a rejection, but only in the requester's own term.
      */
     public boolean isFromLeader() {
         return fromLeader;

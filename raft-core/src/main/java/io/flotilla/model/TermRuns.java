@@ -11,12 +11,12 @@ public final class TermRuns {
     private static final long[] NONE = {};
     private static final int STRIDE = 2;
 
-    /** The index before the first entry, and its term: most logs have entries of no other. */
+    /** The first run: the index before the first entry, and its term. Most logs have no other run. */
     private long start;
 
     private long startTerm;
 
-    /** Where each further run begins, and its term behind. */
+    /** The further runs, as pairs of first index and term. */
     private long[] runs = NONE;
 
     /** Number of further runs. */
@@ -66,7 +66,7 @@ public final class TermRuns {
         if (index < start || index > lastIndex) {
             return -1;
         }
-        // Every write asks for the last run, which needs no look at the array.
+        // Every write asks for the last run, so that case avoids the array.
         return index >= lastRunStart ? lastTerm : term(runOf(index));
     }
 

@@ -5,11 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one round of steps asks the engine to do. Made by the protocol, acted on once by the step worker, then cleared
- * and used again: nothing of it may be kept but the values in its lists.
+ * The work that the protocol asks of the engine after a batch of steps, like etcd's Ready. The step worker handles it
+ * once. It is then cleared and reused, so only the elements of its lists may be retained.
  *
- * <p>Order in which to act: send {@link #messages}; hand over {@link #write}; apply up to {@link #applyTo}; complete the rest. Promises are not among {@code
- * messages} before what they promise is durable: the protocol itself holds them until the engine reports {@link LocalInput.Durable}.
+ * <p>Handle it in this order: send {@link #messages}, submit {@link #write}, apply up to {@link #applyTo}, then the
+ * rest. The messages need not wait for the write: the protocol holds back those that must, until the engine reports
+ * {@link LocalInput.Durable}.
  *
  * @hidden
  */
@@ -23,30 +24,33 @@ public final class Update {
     /** How a leadership transfer ended; {@code success} means that another leader is known. */
     public record TransferEnded(long target, boolean success, String reason) {}
 
-    /** A change of the membership was not begun. {@code present} is the membership that it was asked of. */
+    /** A membership change was refused. {@code present} is the membership at that time. */
     public record ChangeRefused(Reason reason, Membership present) {
-        /** Why. */
+        /** The reason for the refusal. */
         public enum Reason {
-            /** Another change cannot be replaced any more, the last one is not committed, or leadership is being handed over. */
+            /**
+             * The group is in joint consensus, the last membership is not committed, or a leadership transfer is in
+             * progress.
+             */
             UNDER_WAY,
-            /** Nobody would vote. */
+            /** The target has no voter. */
             NO_VOTER
         }
     }
 
-    /** Messages that may leave now, in order. */
+    /** Messages to send now, in order. */
     public final List<Message> messages = new ArrayList<>();
 
-    /** What to save; null when nothing. Becomes {@link LocalInput.Durable} when it is. */
+    /** The log write, or null. The engine reports its completion with {@link LocalInput.Durable}. */
     public @Nullable LogWrite write;
 
     /**
-     * The memberships that the log can still be cut back to, to be recorded in the batch that carries {@link #write}; null when they are as they
-     * were.
+     * The memberships that a log truncation could still restore, to be stored in the same batch as {@link #write}.
+     * Null if they are unchanged.
      */
     public @Nullable List<MembershipEntry> memberships;
 
-    /** Highest index that is committed and locally durable: everything up to it may be applied. Never falls. */
+    /** Highest index that is committed and locally durable: everything up to it may be applied. Never decreases. */
     public long applyTo;
 
     /** Reads that have their index. */
@@ -64,16 +68,18 @@ public final class Update {
     /** Why a {@link LocalInput.Reconfigure} was refused; null when none was. */
     public @Nullable ChangeRefused changeRefused;
 
-    /** Members that need a snapshot, because the log has forgotten what they lack; named again with each heartbeat. */
+    /**
+     * Members that need a snapshot, because their entries were compacted. They are listed again after each heartbeat.
+     */
     public List<Long> snapshotsWanted = List.of();
 
     /** The leader has a snapshot that this replica needs; null when there was no offer. */
     public Message.@Nullable SnapshotOffer snapshotOffer;
 
-    /** True if the group has removed this replica for good. */
+    /** Whether this replica was permanently removed from the group. */
     public boolean removed;
 
-    /** True if the group was repaired without this replica, and goes on in another history than its log. */
+    /** Whether the group was repaired without this replica, so that its log belongs to an abandoned history. */
     public boolean leftByRepair;
 
     /** True if role, term or known leader changed since the last update. */

@@ -13,10 +13,10 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of committed blocks as a {@link CommandBatch}: a flyweight over the blocks' own bytes. Reused; owned by
- * whoever applies to the one machine it belongs to.
+ * A {@link CommandBatch} over committed blocks, as a flyweight over their bytes. Reused; owned by the thread that
+ * applies entries.
  *
- * <p>A block holds entries of one kind, so whole blocks are commands or are passed over.
+ * <p>A block holds entries of one kind, so blocks without commands are skipped whole.
  */
 final class BlockCommands implements CommandBatch, Command {
     private static final long[] NO_RESULTS = {};
@@ -52,9 +52,9 @@ final class BlockCommands implements CommandBatch, Command {
     private int examined;
 
     /**
-     * Stands before the first command within {@code [low, high)}.
+     * Positions the batch before the first command in {@code [from, to)}.
      *
-     * @param callers takes the results; null if no caller waits
+     * @param callers receives the results; null if no caller waits
      * @return the number of commands
      */
     int wrap(
@@ -102,7 +102,7 @@ final class BlockCommands implements CommandBatch, Command {
         return count;
     }
 
-    /** Lets go of the blocks. */
+    /** Drops the references to the blocks. */
     void release() {
         blocks = List.of();
         cursor.release();
@@ -110,12 +110,12 @@ final class BlockCommands implements CommandBatch, Command {
         data = null;
     }
 
-    /** The number that was answered to the command at {@code index}. */
+    /** The result value of the command at {@code index}. */
     long value(long index) {
         return values[(int) (index - low)];
     }
 
-    /** The bytes that were answered to the command at {@code index}, or null. */
+    /** The result data of the command at {@code index}, or null. */
     byte @Nullable [] data(long index) {
         byte[][] all = data;
         return all == null ? null : all[(int) (index - low)];

@@ -12,7 +12,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 
-/** In place of the state machine of a replica that takes no part: the user's own is not made. Every call is refused, and says why. */
+/** Replaces the state machine of a replica that is disabled or closed. Every call fails with the reason. */
 public record NoMachine(StateMachineKind kind, String reason) implements ManagedStateMachine {
     private FlotillaException refusal() {
         return new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "there is no state machine: " + reason, null);

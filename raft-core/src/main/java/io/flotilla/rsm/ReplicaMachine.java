@@ -23,12 +23,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one replica and how far it has come. {@link #apply} and {@link #sync} are called by one thread
- * at a time (the engine keeps one piece of apply work per replica under way); lookups by any thread. {@link #prepareSnapshot} and {@link #saveSnapshot} are
- * called by one other thread, while the engine applies nothing: until the first has returned, and for a machine {@code IN_MEMORY} until the second has.
+ * One replica's state machine and its applied index.
+ *
+ * <p>Threading: {@link #apply} and {@link #sync} are called by one thread at a time, because the engine has at most
+ * one apply task per replica in flight. Any thread may call lookups. One other thread calls {@link #prepareSnapshot}
+ * and {@link #saveSnapshot}. The engine applies nothing until the first has returned, and for an {@code IN_MEMORY}
+ * state machine, until the second has.
  */
 public final class ReplicaMachine {
-    /** Takes the results of a batch, in index order. */
+    /** Receives the results of a batch, in index order. */
     public interface Results {
         void onResult(long index, long value, byte @Nullable [] data);
 
@@ -63,7 +66,7 @@ public final class ReplicaMachine {
 
     private boolean sessionsChanged;
     private volatile long appliedIndex;
-    /** Of the last command that the machine was given: what it will answer when it is opened again. */
+    /** The index of the last command applied. An on-disk state machine returns it when it is opened again. */
     private volatile long commandIndex;
 
     private volatile boolean busy;
@@ -71,19 +74,19 @@ public final class ReplicaMachine {
     private volatile boolean stopping;
     private volatile boolean syncFailed;
     private final AtomicBoolean closed = new AtomicBoolean();
-    /** Runs when nothing is under way; null while the machine is in use. */
+    /** The pending close, which runs once no call is in progress; null if there is none. */
     private final AtomicReference<@Nullable Runnable> closing = new AtomicReference<>();
 
-    /** @param appliedIndex what the machine holds already: a command, or nothing */
+    /** @param appliedIndex the last command that the state machine has applied; 0 for none */
     public ReplicaMachine(ManagedStateMachine machine, long appliedIndex) {
         this(machine, appliedIndex, appliedIndex, Limits.MAX_SESSIONS, new MemoryBudget(Long.MAX_VALUE));
     }
 
     /**
-     * A machine that has recovered.
+     * Wraps a recovered state machine.
      *
-     * @param appliedIndex what the machine holds already
-     * @param commandIndex the last command in that
+     * @param appliedIndex the last entry that its state includes
+     * @param commandIndex the last command at or below that
      * @param maxSessions the number of sessions above which one is evicted
      * @param resultMemory limits the cached results of sessions
      */
@@ -105,7 +108,7 @@ public final class ReplicaMachine {
         return kind;
     }
 
-    /** True while an update, a sync or a save is under way: closing the machine would wait for it. Any thread. */
+    /** Whether an update, a sync or a snapshot is in progress, so that closing would have to wait. Any thread. */
     public boolean isBusy() {
         return busy || saving;
     }
@@ -115,17 +118,16 @@ public final class ReplicaMachine {
         return appliedIndex;
     }
 
-    /** Index of the last command applied; entries behind it were none. Any thread. */
+    /** Index of the last command applied. Later applied entries are not commands. Any thread. */
     public long commandIndex() {
         return commandIndex;
     }
 
     /**
-     * Applies the committed entries {@code [low, high)}, which follow what was applied before, and hands on the results of
-     * commands.
+     * Applies the committed entries {@code [low, high)}, which must follow the applied index, and reports the results.
      *
-     * @param results null when nobody waits
-     * @throws Exception what the user's machine threw: it must be applied to no more
+     * @param results null if no caller waits
+     * @throws Exception from the user's state machine, which must then get no further entries
      */
     public void apply(List<EntryBlock> blocks, long low, long high, @Nullable Results results) throws Exception {
         Markers awaited = markers;
@@ -302,7 +304,7 @@ public final class ReplicaMachine {
         return changed ? new StoredRecord.SessionsRecord(appliedIndex, commandIndex, encodeSessions()) : null;
     }
 
-    /** Whether {@link #apply} might have to wait now for what the user's machine waits for. */
+    /** Whether {@link #apply} might block now. */
     public boolean applyMayBlock() {
         Markers awaited = markers;
         return machine.updateMayBlock() || (awaited != null && !awaited.isEmpty());
@@ -324,10 +326,10 @@ public final class ReplicaMachine {
     }
 
     /**
-     * Makes what was applied durable.
+     * Makes the applied state durable.
      *
-     * @return the last command in it. Entries behind it that are no commands are unknown to the machine: it will ask for them
-     *     again, so the log may forget no more than this.
+     * @return the index of the last command. The state machine knows no later entries and resumes from here, so the
+     *     log must not be compacted further
      */
     public long sync() throws Exception {
         long index = commandIndex;
@@ -346,12 +348,15 @@ public final class ReplicaMachine {
         return index;
     }
 
-    /** True if a sync failed: what it was to make durable may be lost although a later one returns. Any thread, once the machine is idle. */
+    /**
+     * Whether a sync failed, so that its data may be lost even if a later sync succeeds. Any thread, once the state
+     * machine is idle.
+     */
     public boolean hasFailedSync() {
         return syncFailed;
     }
 
-    /** Captures the present state for {@link #saveSnapshot}; null for a kind that does without. */
+    /** Captures the current state for {@link #saveSnapshot}. Returns null for kinds that need no capture. */
     public @Nullable Object prepareSnapshot() throws Exception {
         saving = true;
         try {
@@ -373,7 +378,10 @@ public final class ReplicaMachine {
         }
     }
 
-    /** Its replica takes part no more: a running save or hash is to end, and none is to begin. Any thread. */
+    /**
+     * Signals a running snapshot or hash to stop, and lets no new one start. Called when the replica stops. Any
+     * thread.
+     */
     public void stopSaving() {
         stopping = true;
     }
@@ -384,9 +392,10 @@ public final class ReplicaMachine {
     }
 
     /**
-     * Runs what closes the machine, once: now, or on the thread that is in its code as soon as that returns. Nothing may be asked of it any more.
+     * Runs {@code close} once: now, or on the thread of the call in progress when that returns. No further calls may
+     * be made to the state machine.
      *
-     * @return false if it is not closed yet
+     * @return false if the close is still pending
      */
     public boolean closeWhenIdle(Runnable close) {
         stopping = true;
@@ -404,7 +413,7 @@ public final class ReplicaMachine {
         }
     }
 
-    /** Closes the machine. Nothing happens if that was done before. */
+    /** Closes the state machine. Idempotent. */
     public void close() throws Exception {
         if (closed.compareAndSet(false, true)) {
             stopping = true;

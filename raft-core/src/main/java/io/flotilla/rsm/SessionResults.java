@@ -72,7 +72,7 @@ final class SessionResults {
         bytes += bytesOf(size++);
     }
 
-    /** If the host has no memory left, the oldest data of this replica makes room. */
+    /** Reserves memory for new data. If the host has none left, evicts this replica's oldest data. */
     private boolean makeRoom(int length) {
         if (charge(dataBytes + length)) {
             return true;

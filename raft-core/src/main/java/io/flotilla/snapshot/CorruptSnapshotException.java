@@ -2,7 +2,7 @@ package io.flotilla.snapshot;
 
 import java.io.IOException;
 
-/** A snapshot is not what was written: damaged, cut off, foreign, or of a newer release. */
+/** A snapshot is damaged, truncated, foreign, or of a newer release. */
 public final class CorruptSnapshotException extends IOException {
     /** @param message what was found and what was expected */
     public CorruptSnapshotException(String message) {

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshots in a directory of their own, which is made with the first of them. A file is written under a temporary name, flushed, renamed, and the directory
- * flushed: what is there under its name is whole. Thread safe.
+ * Stores snapshots in a directory, which is created on first use. A file is written under a temporary name, synced and
+ * renamed, and then the directory is synced. A file with its final name is therefore complete. Thread safe.
  */
 public final class FileSnapshotStorage implements SnapshotStorage {
     private static final String UNFINISHED = ".part";
@@ -44,7 +44,9 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         return list().stream().filter(name -> !name.endsWith(UNFINISHED)).toList();
     }
 
-    /** A file outside any storage that appears whole, in the place of an older one, or not at all. Its directory must exist. */
+    /**
+     * Starts a file outside any storage, which atomically replaces an older one on commit. Its directory must exist.
+     */
     public static NewFile newFile(Path file) throws IOException {
         return new Writing(file);
     }
@@ -69,7 +71,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
             return List.of();
         }
         try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(Files::isRegularFile) // lost+found, where this is a disk of its own
+            return files.filter(Files::isRegularFile) // skips lost+found, if this is a mount point
                     .map(file -> String.valueOf(file.getFileName()))
                     .sorted()
                     .toList();
@@ -97,7 +99,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         Files.deleteIfExists(directory.resolve(name));
     }
 
-    /** Makes the names in a directory durable; the root has nobody to name it. */
+    /** Syncs a directory. Does nothing for null, the parent of the root. */
     private static void flushNames(@Nullable Path names) throws IOException {
         if (names != null) {
             // This channel ignores interrupts. Later calls rely on the sync and do not repeat it.
@@ -108,7 +110,10 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     }
 
     private static final class Writing extends NewFile {
-        /** Flushed so often: a large file that is flushed at once keeps the log's flushes waiting, and with them every group of the host. */
+        /**
+         * The bytes between syncs. One sync of a large file would delay the log's syncs, and so every group of the
+         * host.
+         */
         private static final int FLUSH_BYTES = 1 << 20;
 
         private final Path unfinished;

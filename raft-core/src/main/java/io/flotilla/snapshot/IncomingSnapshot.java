@@ -7,8 +7,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot that arrives part by part: held to the length and the checksum that were announced, and believed when it is whole, durable and verified. Used by one
- * thread at a time.
+ * A snapshot that is being received in chunks. It is trusted only once it is complete, durable, and matches the
+ * announced length and checksum. Used by one thread at a time.
  */
 public final class IncomingSnapshot {
     private final SnapshotStorage storage;
@@ -20,7 +20,7 @@ public final class IncomingSnapshot {
     private @Nullable SnapshotHeader header;
 
     /**
-     * @param name of the file here; no other has it
+     * @param name a unique name for the local file
      * @param length in bytes, as announced
      * @param checksum as announced
      */
@@ -36,15 +36,16 @@ public final class IncomingSnapshot {
     }
 
     /**
-     * Takes the next part. Blocks for the disk; after the last part until the whole file is durable and read once.
+     * Writes the next chunk. Blocks on the disk; after the last chunk, until the file is durable and verified. After
+     * an exception, the file is discarded and no more chunks may be added.
      *
-     * @throws CorruptSnapshotException if the parts are not what was announced
-     * @throws IOException if the storage failed; in both cases nothing is left of what came, and nothing more can be added
+     * @throws CorruptSnapshotException if the chunks do not match the announcement
+     * @throws IOException if the storage failed
      */
-    public void add(byte[] part) throws IOException {
+    public void add(byte[] chunk) throws IOException {
         try {
-            if (part.length == 0 || part.length > length - received) {
-                throw new CorruptSnapshotException("a chunk of " + part.length + " bytes does not fit at offset "
+            if (chunk.length == 0 || chunk.length > length - received) {
+                throw new CorruptSnapshotException("a chunk of " + chunk.length + " bytes does not fit at offset "
                         + received + " of a snapshot of " + length + " bytes");
             }
             NewFile target = file;
@@ -52,8 +53,8 @@ public final class IncomingSnapshot {
                 target = storage.create(name);
                 file = target;
             }
-            target.write(part, 0, part.length);
-            received += part.length;
+            target.write(chunk, 0, chunk.length);
+            received += chunk.length;
             if (received == length) {
                 target.commit();
                 target.close();
@@ -77,17 +78,17 @@ public final class IncomingSnapshot {
         }
     }
 
-    /** Bytes that have arrived; the next part begins there. */
+    /** The bytes received so far, which is the offset of the next chunk. */
     public long received() {
         return received;
     }
 
-    /** What it is of, once it is whole and verified; null before. */
+    /** Null until the snapshot is complete and verified. */
     public @Nullable SnapshotHeader header() {
         return header;
     }
 
-    /** Nobody needs it: deletes what has come. Blocks. What cannot be deleted goes at the next start. */
+    /** Deletes the file. Blocks. If that fails, the file is deleted at the next start. */
     public void discard() {
         NewFile target = file;
         if (target == null) {
@@ -99,7 +100,7 @@ public final class IncomingSnapshot {
             target.close();
             storage.delete(name);
         } catch (IOException | RuntimeException e) {
-            // the storage has failed, and whoever uses it next is told
+            // the storage has failed, and its next user will get the error
         }
     }
 }

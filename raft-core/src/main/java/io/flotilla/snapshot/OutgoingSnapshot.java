@@ -6,27 +6,33 @@ import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot that is read part by part, also when a newer one has taken its place meanwhile. Thread safe. */
+/**
+ * A snapshot that is being sent in chunks. Once open, it stays readable even if a newer one replaces it. Thread safe.
+ */
 public final class OutgoingSnapshot {
     private final SnapshotStorage storage;
     private final String name;
     private @Nullable StoredFile file;
     private boolean closed;
 
-    /** @param name of the file, which is opened with the first part */
+    /** @param name of the file, which is opened at the first read */
     public OutgoingSnapshot(SnapshotStorage storage, String name) {
         this.storage = storage;
         this.name = name;
     }
 
-    /** Reads up to {@code length} bytes from {@code offset} on; none behind the end. Blocks. */
+    /** Reads up to {@code length} bytes at {@code offset}; none past the end. Blocks. */
     public synchronized byte[] read(long offset, int length) throws IOException {
         byte[] bytes = new byte[length];
         int read = opened().read(offset, bytes, 0, length);
         return read == length ? bytes : Arrays.copyOf(bytes, Math.max(read, 0));
     }
 
-    /** Reads all of it. Blocks. @throws IOException saying what is damaged, or that it is another than that of {@code checksum} */
+    /**
+     * Verifies the whole file. Blocks.
+     *
+     * @throws IOException if it is damaged, or its checksum is not {@code checksum}
+     */
     public synchronized void verify(long checksum) throws IOException {
         SnapshotReader reader = new SnapshotReader(opened());
         reader.verify();
@@ -48,7 +54,7 @@ public final class OutgoingSnapshot {
         return found;
     }
 
-    /** Lets go of the file. */
+    /** Closes the file. */
     public synchronized void close() {
         closed = true;
         StoredFile found = file;

@@ -9,15 +9,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a snapshot is of.
+ * A snapshot's metadata.
  *
  * @param groupId the group
  * @param groupUid incarnation of the group
- * @param index last entry that the state holds
+ * @param index the last entry in the snapshot
  * @param term of that entry
- * @param commandIndex last command that the state holds; entries behind it were none
+ * @param commandIndex the last command in the snapshot; later entries are not commands
  * @param kindCode kind of the state machine, as recorded with the group
- * @param membership in force at {@code index}, never a later one
+ * @param membership the one in effect at {@code index}, never a later one
  * @param sessions the encoded session table at {@code index}; read only
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is defined below

@@ -16,8 +16,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link SnapshotWriter} wrote. {@link #verify} reads the whole file once; a machine is given nothing of a file that was not verified. Not
- * thread safe.
+ * Reads the format of {@link SnapshotWriter}. Call {@link #verify}, which reads the whole file, before passing any of
+ * it to a state machine. Not thread safe.
  */
 public final class SnapshotReader {
     private static final int FOOTER_LENGTH = Long.BYTES + Integer.BYTES;
@@ -28,7 +28,11 @@ public final class SnapshotReader {
     private long position;
     private long checksum;
 
-    /** Reads the header. {@code file} stays the caller's to close. @throws CorruptSnapshotException if this is no snapshot */
+    /**
+     * Reads the header. The caller closes {@code file}.
+     *
+     * @throws CorruptSnapshotException if the file is not a snapshot
+     */
     public SnapshotReader(StoredFile file) throws IOException {
         this.file = file;
         byte[] magic = bytes(SnapshotWriter.MAGIC.length);
@@ -48,7 +52,11 @@ public final class SnapshotReader {
         return header;
     }
 
-    /** Reads everything and compares every sum. @throws CorruptSnapshotException naming what differs */
+    /**
+     * Verifies the length and checksum of the whole file.
+     *
+     * @throws CorruptSnapshotException if either differs
+     */
     public void verify() throws IOException {
         CRC32C crc = new CRC32C();
         byte[] buffer = new byte[(int) Math.min(SnapshotWriter.MAX_BLOCK_BYTES, file.length())];
@@ -79,7 +87,7 @@ public final class SnapshotReader {
         return checksum;
     }
 
-    /** Reads bytes as they are, from {@code offset} behind the header on; -1 where the footer begins. */
+    /** Reads raw bytes at {@code offset}, counted from the end of the header. Returns -1 at the footer. */
     int readBody(long offset, byte[] target) throws IOException {
         long left = file.length() - FOOTER_LENGTH - stateStart - offset;
         if (left <= 0) {
@@ -92,16 +100,17 @@ public final class SnapshotReader {
         return read;
     }
 
-    /** The state, from its beginning. Ends where the machine's own bytes ended. */
+    /** A stream of exactly the bytes that the state machine wrote. */
     public InputStream state() {
         position = stateStart;
         return new Section();
     }
 
     /**
-     * Writes the files that the machine added into {@code directory}, which is made if there are any; numbers name them.
+     * Extracts the files that the state machine added into {@code directory}, named by their ids. The directory is
+     * created if there are any.
      *
-     * @return what the machine is given beside its state
+     * @return the files to pass to the state machine
      */
     public List<SnapshotFile> files(Path directory) throws IOException {
         position = stateStart;

@@ -8,8 +8,9 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves one state as one durable file, and tells whose fault it is when that fails: what the storage throws comes out as a {@link
- * SnapshotStorageException}, whatever the state machine makes of it; anything else is the machine's own. Used once, by one thread; {@link #written} by any.
+ * Writes one snapshot to a durable file, and separates storage failures from state machine failures. An exception of
+ * the storage becomes a {@link SnapshotStorageException}, even if the state machine catches or wraps it. Used once, by
+ * one thread; any thread may call {@link #written}.
  */
 public final class SnapshotSaver {
     /** Writes a state. */
@@ -27,7 +28,7 @@ public final class SnapshotSaver {
         this.storage = storage;
     }
 
-    /** Bytes that the storage has taken so far. Any thread. */
+    /** The bytes written so far. Any thread. */
     public long written() {
         return written;
     }
@@ -38,7 +39,7 @@ public final class SnapshotSaver {
     }
 
     /**
-     * Blocks until the file is durable under {@code name}; when it throws, nothing is left of it.
+     * Blocks until the file is durable under {@code name}; after an exception, no file is left.
      *
      * @return length of the file in bytes
      * @throws SnapshotStorageException if the storage failed
@@ -49,12 +50,12 @@ public final class SnapshotSaver {
             SnapshotWriter writer = new SnapshotWriter(new Guarded(file), header);
             try {
                 state.writeTo(writer, writer);
-                requireNoFault(); // a machine may have caught it
+                requireNoFault(); // the state machine may have caught it
                 return finish(writer, file);
             } finally {
                 writer.release();
             }
-        } catch (Throwable e) { // also an error that a machine made of the storage's exception
+        } catch (Throwable e) { // the state machine may have wrapped the storage's exception in an Error
             requireNoFault();
             throw e;
         }

@@ -2,7 +2,7 @@ package io.flotilla.snapshot;
 
 import java.io.IOException;
 
-/** The storage did not take a snapshot, because it is full or fails: that says nothing about the state machine. */
+/** The snapshot storage is full or has failed. The state machine is not at fault. */
 public final class SnapshotStorageException extends IOException {
     /** @param cause what the storage threw */
     public SnapshotStorageException(Exception cause) {

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * Writes a snapshot in one pass: first what it is of, then the state as the machine streams it, then the files that the machine added.
+ * Writes a snapshot in one pass: the header, the state machine's stream, then the files that it added.
  *
  * <pre>
  * u8[8] "FLOTSNAP"   i32 version (1)
@@ -36,7 +36,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     static final int MAX_BLOCK_BYTES = 1 << 20;
     private static final int INITIAL_BLOCK_BYTES = 4096;
 
-    /** An open file stays readable when the machine deletes or replaces it, as a link of its own would. */
+    /** Holds the file open, so that it stays readable if the state machine deletes or replaces it. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
     private record AddedFile(InputStream content, byte[] metadata) {}
 
@@ -50,7 +50,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     private int filled;
     private long length;
 
-    /** Writes the header at once. {@code out} stays the caller's to close. */
+    /** Writes the header at once. The caller closes {@code out}. */
     public SnapshotWriter(OutputStream out, SnapshotHeader header) throws IOException {
         this.out = out;
         put(MAGIC, MAGIC.length);
@@ -58,7 +58,10 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
         putBlock(header.encode());
     }
 
-    /** Writes state and files as {@code source}, which was verified, has them, and the footer: instead of {@link #finish}. @return length in bytes */
+    /**
+     * An alternative to {@link #finish} that copies the state and files of a verified {@code source}. Returns the
+     * length in bytes.
+     */
     public long finishAs(SnapshotReader source) throws IOException {
         block = new byte[MAX_BLOCK_BYTES];
         long copied = 0;
@@ -113,14 +116,14 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
         }
     }
 
-    /** Lets go of the added files. Nothing happens if that was done before. */
+    /** Closes the added files. Idempotent. */
     void release() throws IOException {
         for (AddedFile file : files.values()) {
             file.content.close();
         }
     }
 
-    /** Ends the state, copies the added files and writes the footer. @return length of the snapshot in bytes */
+    /** Ends the state, copies the added files and writes the footer. Returns the length in bytes. */
     public long finish() throws IOException {
         end();
         for (Map.Entry<Long, AddedFile> entry : files.entrySet()) {
@@ -147,7 +150,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
         return length + footer.length;
     }
 
-    /** Tells the file from others: the sum in its footer, as a number of 32 bits. Once it is finished. */
+    /** The 32-bit checksum in the footer, which identifies the file. Valid once it is finished. */
     public long checksum() {
         return whole.getValue();
     }

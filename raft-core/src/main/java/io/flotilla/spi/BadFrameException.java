@@ -4,6 +4,6 @@ package io.flotilla.spi;
 public final class BadFrameException extends Exception {
     /** @param message the actual and expected values */
     public BadFrameException(String message) {
-        super(message, null, false, false); // no stack trace: a peer decides how often this is made
+        super(message, null, false, false); // no stack trace, because a peer controls how often this is thrown
     }
 }

@@ -48,7 +48,7 @@ public final class LockFile implements AutoCloseable {
             try {
                 Files.createFile(file, attributes);
             } catch (FileAlreadyExistsException e) {
-                // of an earlier holder, or of this one
+                // left by an earlier holder, or in use by the current one
             }
             Object key = keyOf(file);
             if (HELD.contains(key)) {
@@ -73,7 +73,7 @@ public final class LockFile implements AutoCloseable {
         }
     }
 
-    /** What the file is, under whatever name: its device and number where there are such, which nothing else gets while it is open. */
+    /** Identifies the file under any name: by device and inode if available, which are not reused while it is open. */
     private static Object keyOf(Path file) throws IOException {
         Object key = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                 .fileKey();
