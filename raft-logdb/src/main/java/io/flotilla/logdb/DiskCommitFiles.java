@@ -15,28 +15,30 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commit files of a store's directory. Each is there whole or not at all: a write into it makes nothing longer and, but for file systems that never write in
- * place, needs no space, so a flush has to bring its own bytes to the disk and nothing else.
+ * The WAL files in a store's directory. Each is created atomically at its full size. A write therefore never extends a
+ * file and, except on copy-on-write file systems, needs no space, so an fsync has only the data to flush.
  */
 final class DiskCommitFiles implements WalFiles {
     static final List<String> NAMES = List.of("commits0.log", "commits1.log");
 
-    /** A file while it is being made: nothing in it counts. */
+    /** The temporary name of a file that is being created. Its contents are ignored. */
     static final String UNFINISHED = "commits.new";
 
     private static final int STEP_BYTES = 1 << 20;
 
-    /** The disk has so many times the room that the files take, or they are not made: the little that is left is for the logs. */
+    /**
+     * The files are created only if the free space is this multiple of their size. Scarce space is left for the logs.
+     */
     private static final int ROOM = 4;
 
     private final Path directory;
 
-    /** Of new files; of those that are there once one was read. */
+    /** The size of new files, or of the existing ones once one was read. */
     private int fileBytes;
 
     private final @Nullable UninterruptibleFile[] open = new UninterruptibleFile[COUNT];
 
-    /** @param fileBytes length of files that are made from now on */
+    /** @param fileBytes the size of newly created files */
     DiskCommitFiles(Path directory, int fileBytes) {
         this.directory = directory;
         this.fileBytes = fileBytes;
@@ -72,7 +74,7 @@ final class DiskCommitFiles implements WalFiles {
                 names.force(true);
             }
         } catch (IOException e) {
-            deleteAll(); // a full disk has better use for what is there already
+            deleteAll(); // frees the space of the partial files
             throw e;
         }
         return new SecureRandom().nextLong() | 1;
@@ -141,8 +143,8 @@ final class DiskCommitFiles implements WalFiles {
     }
 
     private void writeZeros(Path unfinished) throws IOException {
-        Set<StandardOpenOption> anew = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-        try (FileChannel made = FileChannel.open(unfinished, anew, StoreDirectory.ownerOnly("rw-------"))) {
+        Set<StandardOpenOption> options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        try (FileChannel made = FileChannel.open(unfinished, options, StoreDirectory.ownerOnly("rw-------"))) {
             ByteBuffer zeros = ByteBuffer.allocateDirect(Math.min(STEP_BYTES, fileBytes));
             for (long at = 0; at < fileBytes; ) {
                 zeros.clear().limit((int) Math.min(zeros.capacity(), fileBytes - at));
@@ -156,7 +158,7 @@ final class DiskCommitFiles implements WalFiles {
         try {
             channel.close();
         } catch (IOException e) {
-            // every byte that counts was flushed when it was written: nothing is lost
+            // all acknowledged data was already synced
         }
     }
 }

@@ -15,17 +15,20 @@ public final class DiskRoom {
     private static final int EIO = 5;
     private static final int ENOSPC = 28;
 
-    /** LMDB writes runs of pages of about this length: less space than that can be the reason for a write in part. */
+    /** LMDB writes runs of pages of about this size, so less free space than this can explain a partial write. */
     private static final int RUN_BYTES = 1 << 20;
 
-    /** Space that is made while a write fails is there when the disk is asked, and a file system may show it before it gives it: so long, a full disk counts as full. */
+    /**
+     * How long a full disk still counts as full. Space can be freed between a failed write and the check, and a file
+     * system may report space before it can allocate it.
+     */
     private static final long NEW_SPACE_NS = TimeUnit.SECONDS.toNanos(2);
 
     private static final String PROBE = "room.tmp";
 
     private final Path directory;
 
-    /** When there was last no room. */
+    /** When the disk was last found full. */
     private volatile long missingNs = System.nanoTime() - NEW_SPACE_NS;
 
     /** Creates a checker for {@code directory}, without accessing the disk. */
@@ -41,7 +44,7 @@ public final class DiskRoom {
         return code == EIO && System.nanoTime() - missingNs < NEW_SPACE_NS;
     }
 
-    /** The same for a write of the JDK. */
+    /** The same check for a failed write through the JDK. */
     boolean isMissing(IOException failure) {
         return note(SystemErrors.isNoRoom(failure) || isUsedUp());
     }
@@ -53,7 +56,7 @@ public final class DiskRoom {
         return missing;
     }
 
-    /** True if the disk, or a quota there, has no room for another run of pages. */
+    /** Whether the disk or a quota has no space for another run of pages. */
     private boolean isUsedUp() {
         if (directory.toFile().getUsableSpace() < RUN_BYTES) {
             return true;

@@ -8,15 +8,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Keeps zeros written behind the last page that LMDB uses. A commit that makes the file longer pays for the file system's journal
- * as well (new size, new extents) at each flush; one that writes where zeros were does not. The zeros have no flush of their own: the commit that comes
- * next flushes them along. They are also the reserve from which a store on a full disk makes space. Owned by the writer's thread.
+ * Preallocates zeros after the last page that LMDB uses. A commit that extends the file must also sync the file
+ * system's journal (new size, new extents); one that overwrites zeros need not. The zeros are synced by the next
+ * commit. They are also the reserve with which a store frees space on a full disk. Owned by the writer thread.
  *
- * <p>Large transactions are better off making the file longer themselves: zeros for them would be written and then written over.
+ * <p>Large transactions extend the file themselves, because preallocating would double the bytes written.
  */
 final class FileExtender implements AutoCloseable {
 
-    /** Zeros written at a time: what one commit in many has to flush beside its own pages. */
+    /** The zeros written at a time, which one occasional commit has to sync along with its own pages. */
     static final int STEP_BYTES = 1 << 20;
 
     /** A transaction that is too large for the write-ahead log gets no zeros. */
@@ -36,7 +36,7 @@ final class FileExtender implements AutoCloseable {
         fileBytes = file.size();
     }
 
-    /** True if the disk has room for {@code bytes} more and the reserve. */
+    /** Whether the disk has space for {@code bytes} plus the reserve. */
     boolean diskHas(long bytes) throws IOException {
         return disk.getUsableSpace() >= bytes + OrderedStore.RESERVE_BYTES;
     }
@@ -51,14 +51,14 @@ final class FileExtender implements AutoCloseable {
         return file.size();
     }
 
-    /** Zeros behind {@code usedBytes}; looks at the file anew. */
+    /** The preallocated bytes after {@code usedBytes}. Reads the file's length again. */
     long headroom(long usedBytes) throws IOException {
         fileBytes = file.size();
         return Math.max(0, fileBytes - usedBytes);
     }
 
     /**
-     * Makes the file longer by a step, to be flushed by the next commit. What is there behind {@code usedBytes} stays.
+     * Extends the file by one step, which the next commit syncs. Existing bytes are not overwritten.
      *
      * @return false if the disk is full; the file may have grown a little
      */
@@ -81,7 +81,10 @@ final class FileExtender implements AutoCloseable {
         }
     }
 
-    /** Makes the file at least this long without writing: what was cut off then reads as zeros, and nothing reads behind the end. */
+    /**
+     * Extends the file sparsely to at least this length, so that a truncated tail reads as zeros and no read goes past
+     * the end.
+     */
     void coverWithHole(long bytes) throws IOException {
         if (file.size() < bytes) {
             file.write(ByteBuffer.allocate(1), bytes - 1);

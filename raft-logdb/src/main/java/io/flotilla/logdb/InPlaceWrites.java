@@ -6,8 +6,9 @@ import jnr.ffi.LibraryLoader;
 import jnr.ffi.byref.IntByReference;
 
 /**
- * Asks btrfs to write in place what changes in a directory's new files ({@code chattr +C}). Otherwise each change needs space, and a full disk would spoil a commit
- * when LMDB can no longer take it back. Stores check their content themselves, as btrfs does not for such files.
+ * Turns off copy-on-write for a directory's new files on btrfs ({@code chattr +C}). Otherwise every overwrite needs
+ * space, and a full disk could fail a commit after LMDB can no longer abort it. btrfs does not checksum such files,
+ * but the stores do.
  */
 final class InPlaceWrites {
     private static final int READ_ONLY = 0;
@@ -15,7 +16,7 @@ final class InPlaceWrites {
     private static final long SET_FLAGS = 0x40086602L; // FS_IOC_SETFLAGS
     private static final int IN_PLACE = 0x00800000; // FS_NOCOW_FL
 
-    /** Public for the class that is generated for it. */
+    /** Public so that JNR can implement it. */
     public interface CLibrary {
         /** Opens a file. */
         int open(String path, int flags);
@@ -29,13 +30,16 @@ final class InPlaceWrites {
 
     private InPlaceWrites() {}
 
-    /** Asks for files that are made in {@code directory} from now on, where that matters. A file system that refuses works as it did. */
+    /**
+     * Applies to files created in {@code directory} from now on. Does nothing on other file systems, and ignores a
+     * refusal.
+     */
     static void ask(Path directory) throws IOException {
         if (StoreDisk.isCopyOnWrite(directory)) {
             try {
                 ask(LibraryLoader.create(CLibrary.class).load("c"), directory.toString());
             } catch (LinkageError e) {
-                // a C library that has another name
+                // the C library has another name on this system
             }
         }
     }

@@ -62,7 +62,7 @@ final class LmdbChange extends LmdbView implements OrderedStore.Write {
         }
     }
 
-    /** Ends the transaction first: whether the environment is still usable can be asked only outside of one. */
+    /** Closes the transaction first, because the environment's usability can be tested only outside of one. */
     private LogDbException failed(LmdbException e) {
         txn.close();
         return store.writeFailed(e);

@@ -58,7 +58,7 @@ public final class LmdbLogDb {
         return directory -> open(directory, LmdbStore.MAP_BYTES, Compactor.Effort.DEFAULT, WalStore.Limits.DEFAULT);
     }
 
-    /** Opens a store whose map has {@code mapBytes} of addresses. */
+    /** Opens a store with a memory map of {@code mapBytes}. */
     static LogDb open(Path directory, long mapBytes, Compactor.Effort effort, WalStore.Limits limits)
             throws LogDbException {
         // The first open unpacks native libraries. If a pending interrupt broke that, the JVM would never retry it.

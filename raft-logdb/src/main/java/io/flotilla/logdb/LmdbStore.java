@@ -25,15 +25,21 @@ import org.lmdbjava.Txn;
  * writes and flushes the meta page). No flag that weakens this is ever set.
  */
 final class LmdbStore implements OrderedStore {
-    /** Nothing here may trade durability away: NOSYNC, NOMETASYNC, WRITEMAP and MAPASYNC are not to appear. */
+    /** Never add NOSYNC, NOMETASYNC, WRITEMAP or MAPASYNC, which weaken durability. */
     static final EnvFlags[] FLAGS = {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD};
 
-    /** Addresses asked for: far above any disk, so that nothing has to grow. Fewer where a limit forbids. */
+    /**
+     * The size of the memory map: larger than any disk, so that it never has to grow. It is reduced if address space
+     * is limited.
+     */
     static final long MAP_BYTES = 1L << 40;
 
     private static final long LEAST_MAP_BYTES = 1L << 30;
 
-    /** Views at the same time; more wait. Each has its slot from the opening to the end: what other processes take of the rest costs nobody here a read. */
+    /**
+     * Concurrent read transactions; more wait. Each keeps its reader slot while the store is open, so other processes
+     * cannot take it.
+     */
     private static final int MAX_VIEWS = 16;
 
     private static final int MAX_SLOTS = 126;
@@ -41,13 +47,13 @@ final class LmdbStore implements OrderedStore {
     private static final int FILE_MODE = 0600;
     private static final int ENOMEM = 12;
 
-    /** Bytes of a page that its header takes. */
+    /** The size of an LMDB page header. */
     private static final int PAGE_HEAD = 16;
 
-    /** Bytes that a node takes beside key and value: its header and its place in the page. */
+    /** The overhead of an LMDB node: its header and its pointer in the page. */
     private static final int NODE_HEAD = 10;
 
-    /** So many small transactions after each other say that zeros ahead of them are worth writing. */
+    /** Preallocation starts after this many consecutive small transactions. */
     private static final int SMALL_IN_A_ROW = 16;
 
     private final Path directory;
@@ -61,10 +67,10 @@ final class LmdbStore implements OrderedStore {
     private final Semaphore views = new Semaphore(MAX_VIEWS);
     private final ConcurrentLinkedDeque<LmdbView> idleViews = new ConcurrentLinkedDeque<>();
 
-    /** Bytes up to the end of the last page in use, when last asked. */
+    /** The end of the last page in use, as of the last refresh. */
     private long usedBytes;
 
-    /** Bytes that transactions since then can have used behind it. */
+    /** An estimate of the bytes that transactions have added since then. */
     private long usedSince;
 
     /** Transactions since the last large one. */
@@ -73,9 +79,9 @@ final class LmdbStore implements OrderedStore {
     private volatile boolean closed;
 
     /**
-     * Opens the environment in a directory that is there and that nobody else uses, making it where there is none.
+     * Opens or creates the environment in an existing directory, of which the caller has exclusive use.
      *
-     * @param mapBytes addresses asked for
+     * @param mapBytes the size of the memory map
      */
     LmdbStore(Path directory, long mapBytes) throws LogDbException {
         this.directory = directory;
@@ -84,8 +90,7 @@ final class LmdbStore implements OrderedStore {
         Env<DirectBuffer> opened = open(directory, mapBytes);
         FileExtender file = null;
         try {
-            // What an earlier process wrote and did not flush is read from the cache: it has to be durable before
-            // anybody believes it.
+            // An earlier process may have left unsynced writes in the page cache. Sync them before trusting them.
             opened.sync(true);
             file = new FileExtender(directory.resolve(FILE), room);
             pageBytes = opened.stat().pageSize;
@@ -150,7 +155,10 @@ final class LmdbStore implements OrderedStore {
         }
     }
 
-    /** Zeros are written for it at once, or after some small transactions: between large ones they would be written for nothing. */
+    /**
+     * Preallocates only if {@code grows} or after several small transactions. Between large ones, the zeros would be
+     * wasted.
+     */
     @Override
     public boolean reserve(long bytes, boolean grows) throws LogDbException {
         long needed = bytes + OrderedStore.RESERVE_BYTES;
@@ -202,7 +210,7 @@ final class LmdbStore implements OrderedStore {
         idleViews.clear();
     }
 
-    /** A view has ended. */
+    /** Returns a finished read transaction to the pool. */
     void giveBack(LmdbView view) {
         view.txn.reset();
         idleViews.addFirst(view);
@@ -213,12 +221,12 @@ final class LmdbStore implements OrderedStore {
         return new LogDbException(Reason.CORRUPT, name + ": reading failed: " + e.getMessage(), e);
     }
 
-    /** Tells a transaction that found no space, and was taken back before anything was flushed, from every other failure. */
+    /** Classifies a write failure: out of space and cleanly aborted, or else fenced. */
     LogDbException writeFailed(LmdbException e) {
         if (e instanceof Env.MapFullException) {
             return new StoreFullException(name + ": the map is full", e);
         }
-        // What a full disk took in part belongs to a transaction that was given up, and is written again whole.
+        // A partial write on a full disk belongs to an aborted transaction, which is written again in full.
         if (e instanceof LmdbNativeException failure && room.isMissing(failure.getResultCode()) && isUsable()) {
             return new StoreFullException(name + ": the disk is full", e);
         }
@@ -228,12 +236,12 @@ final class LmdbStore implements OrderedStore {
                 e);
     }
 
-    /** Flags and figures for tests. */
+    /** For tests. */
     Env<DirectBuffer> env() {
         return env;
     }
 
-    /** Sees to it that the file or the disk has room behind the last page in use; false if there is too little of it. */
+    /** Ensures that the file or the disk has space after the last page in use. Returns false if there is too little. */
     private boolean makeHeadroom(long bytes) throws LogDbException {
         long needed = bytes + OrderedStore.RESERVE_BYTES;
         smallInARow = bytes < FileExtender.LARGE_BYTES ? smallInARow + 1 : 0;
@@ -270,12 +278,12 @@ final class LmdbStore implements OrderedStore {
         usedSince = 0;
     }
 
-    /** The file grows, perhaps because a process that was killed while it read still keeps old pages from being used again. */
+    /** Called before the file grows, because a killed reader's slot may be preventing the reuse of old pages. */
     private void clearDeadReaders() {
         try {
             env.readerCheck();
         } catch (LmdbException e) {
-            // costs space and nothing else
+            // only wastes space
         }
     }
 
@@ -312,7 +320,7 @@ final class LmdbStore implements OrderedStore {
         }
     }
 
-    /** False if the failure came so late that LMDB itself gave the environment up. */
+    /** False if the failure came so late in a commit that LMDB marked the environment as unusable. */
     private boolean isUsable() {
         try (Txn<DirectBuffer> txn = env.txnWrite()) {
             return txn.getId() > 0;
@@ -327,7 +335,7 @@ final class LmdbStore implements OrderedStore {
                 extender.close();
             }
         } catch (IOException e) {
-            // every byte of it was flushed when it was written: nothing is lost
+            // all committed data was already synced
         }
     }
 }

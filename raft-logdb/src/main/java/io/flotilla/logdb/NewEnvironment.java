@@ -20,10 +20,10 @@ import org.lmdbjava.EnvFlags;
  * and syncs the directory and its parents.
  */
 public final class NewEnvironment {
-    /** The file while it is being made: nothing in it counts. */
+    /** The temporary name of the file while it is being created. Its contents are ignored. */
     static final String UNFINISHED = "new.mdb";
 
-    /** LMDB writes it into the file, and takes what is asked for at the next opening. */
+    /** LMDB records it in the file, but uses the size requested at the next open. */
     private static final int MAP_BYTES = 1 << 20;
 
     private NewEnvironment() {}
@@ -57,7 +57,7 @@ public final class NewEnvironment {
         Files.move(unfinished, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Flushes the directory and those above it in the same file system, of which some may be as new. */
+    /** Syncs the directory and its ancestors in the same file system, which may be new too. */
     private static void flushNames(Path directory) throws IOException {
         Path here = directory.toAbsolutePath();
         FileStore disk = Files.getFileStore(here);
@@ -65,7 +65,7 @@ public final class NewEnvironment {
             try (FileChannel names = FileChannel.open(here, StandardOpenOption.READ)) {
                 names.force(true);
             } catch (AccessDeniedException e) {
-                return; // not ours, so not new; or a system that flushes names by itself
+                return; // not ours and so not new, or a system that syncs directories itself
             }
             here = here.getParent();
         }

@@ -25,7 +25,7 @@ public final class ReaderSlots {
     private static final int HEAD_BYTES = 128;
     private static final int SLOT_BYTES = 64;
 
-    /** What LMDB says when another process has the lock that stands for this one's id. */
+    /** LMDB's error codes when another process holds the lock for this PID. */
     private static final Set<Integer> ID_TAKEN = Set.of(11, 13); // EAGAIN, EACCES
 
     private ReaderSlots() {}
@@ -66,7 +66,7 @@ public final class ReaderSlots {
                 SlotsInMemory.remove(directory, SlotsInMemory.MEMORY);
             }
         } catch (IOException e) {
-            // stays taken, as after a kill
+            // the memory stays allocated, as after a kill
         }
     }
 
@@ -74,7 +74,7 @@ public final class ReaderSlots {
         try {
             return SlotsInMemory.place(directory, SlotsInMemory.MEMORY);
         } catch (IOException e) {
-            // No such memory on this machine: the disk has to do.
+            // This system has no shared memory, so use the disk.
             Path slots = directory.resolve(FILE);
             if (Files.isSymbolicLink(slots)) {
                 Files.delete(slots);
@@ -83,7 +83,10 @@ public final class ReaderSlots {
         }
     }
 
-    /** Writes the file in full; false if another process has it open, and with it LMDB's lock on the first byte. */
+    /**
+     * Fills the file with zeros. Returns false if another process has it open, and so holds LMDB's lock on the first
+     * byte.
+     */
     private static boolean writeAnew(Path path, int bytes) throws IOException {
         try (FileChannel file = FileChannel.open(
                         path,
@@ -93,7 +96,7 @@ public final class ReaderSlots {
             if (alone == null) {
                 return false;
             }
-            file.truncate(bytes); // LMDB takes the slots of a longer one
+            file.truncate(bytes); // LMDB would use the extra slots of a longer file
             ByteBuffer zeros = ByteBuffer.allocate(bytes);
             while (zeros.hasRemaining()) {
                 file.write(zeros, zeros.position());
@@ -103,8 +106,8 @@ public final class ReaderSlots {
     }
 
     /**
-     * Clears what killed processes left. LMDB's check passes over slots with this process' own id, which in a container an earlier process had as
-     * well; those go when an environment is closed that was read.
+     * Clears the slots of killed processes. LMDB's check skips slots with this PID, which an earlier process in a
+     * container may have had too. Those are cleared by reading and then closing the environment.
      */
     private static void clear(Path directory) throws IOException {
         try (Env<DirectBuffer> env = Env.create(DirectBufferProxy.PROXY_DB)
@@ -112,7 +115,7 @@ public final class ReaderSlots {
             env.readerCheck();
             env.txnRead().close();
         } catch (Env.ReadersFullException e) {
-            // all are in use: the opening fails in the same way
+            // all slots are in use, so the caller's open fails in the same way
         } catch (LmdbNativeException e) {
             if (ID_TAKEN.contains(e.getResultCode())) {
                 throw new IOException(

@@ -11,35 +11,34 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the reader slots of an environment in memory, with a link to them where LMDB looks for its file. LMDB writes to the slots through a map. A file system that
- * never writes in place needs new space for that, again and again, and a map has no way to say that there is none: the process would end.
+ * Keeps an environment's reader table in shared memory, behind a symbolic link. LMDB writes the table through a memory map. On a copy-on-write file system those writes keep needing new space, and a full disk would crash the process.
  *
  * <pre>
  *   store/lock.mdb ──→ /dev/shm/flotilla-…/DEVICE-INODE, of the directory "store"
  * </pre>
  *
- * A copy of the directory has the link too, but other numbers: it gets slots of its own.
+ * A copy of the directory has the link too, but another inode, so it gets its own table.
  */
 final class SlotsInMemory {
-    /** Where Linux has memory that behaves as files. */
+    /** Linux's shared memory file system. */
     static final Path MEMORY = Path.of("/dev/shm");
 
-    /** The link while it is being made. */
+    /** The temporary name of the link while it is being created. */
     static final String UNFINISHED = "lock.new";
 
     private static final String HOME = "flotilla-";
 
     private SlotsInMemory() {}
 
-    /** True if {@code path} is a link that was made here, by whichever process. */
+    /** Whether {@code path} is a link that this class created, in any process. */
     static boolean isLink(Path path, Path memory) throws IOException {
         return target(path, memory) != null;
     }
 
     /**
-     * The file for the slots, to which the link in {@code directory} leads afterwards; made where there is none. Blocks for the disk.
+     * Returns the table's file, creating it and the link in {@code directory} if needed. Blocks on disk I/O.
      *
-     * @throws IOException there is no such memory, or no link can be made
+     * @throws IOException if there is no shared memory, or the link cannot be created
      */
     static Path place(Path directory, Path memory) throws IOException {
         Path link = directory.resolve(ReaderSlots.FILE);
@@ -57,7 +56,7 @@ final class SlotsInMemory {
         return made;
     }
 
-    /** Removes link and file, if there are such, and no process has them open: LMDB keeps a lock on the first byte. */
+    /** Removes the link and the file, unless a process has the file open and so holds LMDB's lock on its first byte. */
     static void remove(Path directory, Path memory) throws IOException {
         Path link = directory.resolve(ReaderSlots.FILE);
         Path target = target(link, memory);

@@ -32,9 +32,9 @@ final class StoreDirectory {
     }
 
     /**
-     * Makes the directory if it is not there, readable by its owner alone, and locks it.
+     * Creates the directory if needed, accessible only to its owner, and locks it.
      *
-     * @throws LogDbException FOREIGN or UNUSABLE, in words that say what to do
+     * @throws LogDbException FOREIGN or UNUSABLE, with the remedy in its message
      */
     static StoreDirectory open(Path path) throws LogDbException {
         try {
@@ -58,7 +58,7 @@ final class StoreDirectory {
         return path;
     }
 
-    /** Gives the lock back. */
+    /** Releases the lock. */
     void close() {
         try {
             lock.close();

@@ -9,26 +9,25 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What LMDB needs of a machine: a file system whose maps and locks hold, and a place from which its native library can be loaded. */
+/** Checks LMDB's requirements: a file system with reliable memory maps and locks, and a loadable native library. */
 final class StoreDisk {
     private static final Set<String> REMOTE =
             Set.of("nfs", "nfs4", "cifs", "smb2", "smb3", "smbfs", "afs", "ncpfs", "fuse.sshfs");
 
-    /** File systems that need space for whatever changes, also where it replaces something. */
+    /** File systems on which overwrites need free space. */
     private static final Set<String> COPY_ON_WRITE = Set.of("btrfs");
 
     private StoreDisk() {}
 
-    /** True if what changes in a file of {@code directory} is written elsewhere. */
     static boolean isCopyOnWrite(Path directory) throws IOException {
         return COPY_ON_WRITE.contains(Files.getFileStore(directory).type());
     }
 
     /**
-     * Checks both, in words that say what to do.
+     * Checks both requirements.
      *
-     * @param isMade a store is there already: it has proven its file system
-     * @throws LogDbException UNUSABLE
+     * @param isMade whether the store already exists, which skips the file system check
+     * @throws LogDbException UNUSABLE, with the remedy in its message
      */
     static void require(Path directory, boolean isMade) throws LogDbException {
         String type;

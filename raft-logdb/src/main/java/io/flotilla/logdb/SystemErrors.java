@@ -7,8 +7,8 @@ import jnr.ffi.LibraryLoader;
 import jnr.ffi.Pointer;
 
 /**
- * Tells what a failed write met. All that the JDK passes on are the system's words for it, in the language of the process; so they are compared with
- * those that the C library has for an error's number.
+ * Recovers the errno of a failed write. The JDK passes on only the localized message, so this class compares it with
+ * {@code strerror}.
  */
 final class SystemErrors {
     static final int EDQUOT = 122;
@@ -17,9 +17,9 @@ final class SystemErrors {
 
     private static final int MAX_WORDS_BYTES = 1024;
 
-    /** Public for the class that is generated for it. */
+    /** Public so that JNR can implement it. */
     public interface CLibrary {
-        /** What the C library says of an error, in the encoding of the system. */
+        /** The message for an errno, in the system's encoding. */
         Pointer strerror(int number);
     }
 
@@ -30,22 +30,22 @@ final class SystemErrors {
 
     private SystemErrors() {}
 
-    /** True if a failure of the JDK is the one that the system gives this number. */
+    /** Whether the failure has this errno. */
     static boolean is(IOException failure, int number) {
         try {
-            String said = failure instanceof FileSystemException e ? e.getReason() : failure.getMessage();
-            return words(number).equals(said);
+            String actual = failure instanceof FileSystemException e ? e.getReason() : failure.getMessage();
+            return words(number).equals(actual);
         } catch (LinkageError e) {
-            return false; // a C library that has another name: the failure stays one
+            return false; // the C library has another name, so the failure stays unclassified
         }
     }
 
-    /** True if a disk or a quota was used up when the JDK wrote to it. */
+    /** Whether the failure means a full disk or an exceeded quota. */
     static boolean isNoRoom(IOException failure) {
         return is(failure, ENOSPC) || is(failure, EDQUOT);
     }
 
-    /** What the JDK makes the message of a failure with that number. */
+    /** The JDK's exception message for this errno. */
     static String words(int number) {
         Charset encoding = Charset.forName(System.getProperty("native.encoding"));
         return Loaded.C.strerror(number).getString(0, MAX_WORDS_BYTES, encoding);

@@ -12,11 +12,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/** Listens and lets connections in. */
+/** Listens for and accepts connections. */
 final class Acceptor {
     private Acceptor() {}
 
-    /** Begins to listen. When accepting fails (no file descriptors left) Netty pauses it for a second and goes on. */
+    /** Starts listening. If an accept fails, for example for lack of file descriptors, Netty retries after a second. */
     static ChannelFuture bind(
             InetSocketAddress address,
             TransportContext context,
@@ -57,7 +57,7 @@ final class Acceptor {
         channel.pipeline().addLast(handler);
     }
 
-    /** Says that accepting failed, which is otherwise silent. */
+    /** Logs accept failures, which would otherwise go unnoticed. */
     private static final class AcceptErrors extends ChannelInboundHandlerAdapter {
         private final TransportContext context;
 

@@ -26,16 +26,17 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * What the PEM files of {@link NettyTransportConfig.TlsFiles} hold, checked: the key belongs to the certificate, and no certificate is out of its time.
+ * The validated contents of the PEM files of {@link NettyTransportConfig.TlsFiles}: the key matches the certificate,
+ * and the chain is within its validity period.
  *
  * @param chain this host's certificate first
- * @param end of the first certificate in it that ends
+ * @param end the earliest expiry in the chain
  */
 @SuppressWarnings("ArrayRecordComponent") // only read
 record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, PrivateKey key, Instant end) {
     private static final byte[] SIGNED = {1, 2, 3};
 
-    /** Reads PEM as Netty does. Never made. */
+    /** Exposes Netty's PEM parser. Never instantiated. */
     private abstract static class Pem extends SslContext {
         static X509Certificate[] certificates(InputStream in) throws GeneralSecurityException {
             return toX509Certificates(in);
@@ -46,7 +47,11 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         }
     }
 
-    /** Reads and checks them. @throws TransportException naming the file that cannot be used */
+    /**
+     * Reads and validates the files.
+     *
+     * @throws TransportException naming the file that cannot be used
+     */
     static CertificateFiles read(NettyTransportConfig.TlsFiles files, Instant now) throws TransportException {
         InputStream ca = open("tls.ca", files.ca());
         InputStream certificate = open("tls.cert", files.certificate());
@@ -91,7 +96,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         }
     }
 
-    /** The JDK's way to trust these authorities and nobody else. */
+    /** A JDK trust manager that trusts only these authorities. */
     X509ExtendedTrustManager trust() throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
@@ -133,7 +138,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         return first;
     }
 
-    /** True if what one signs the other confirms; also for kinds of keys that cannot be tried. */
+    /** Tests the key pair with a signature. Returns true for key algorithms that cannot be tested. */
     private static boolean belongs(PrivateKey key, PublicKey certified) throws GeneralSecurityException {
         String algorithm = switch (certified.getAlgorithm()) {
             case "RSA" -> "SHA256withRSA";
@@ -143,7 +148,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         if (algorithm == null) {
             return true;
         }
-        PrivateKey same; // of the JDK's own kind, whoever has read it
+        PrivateKey same; // converted to the JDK's own key class, whichever provider parsed it
         try {
             same = KeyFactory.getInstance(certified.getAlgorithm())
                     .generatePrivate(new PKCS8EncodedKeySpec(key.getEncoded()));

@@ -21,8 +21,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What both ends of a connection have in common: TLS first, then handshake, then frames; every failure closes this
- * connection with a counted reason and goes no further. Owned by the event loop.
+ * The logic that both ends of a connection share: TLS, then the handshake, then frames. A failure closes only this
+ * connection, and its reason is counted. Owned by the event loop.
  */
 abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements FrameAssembler.Sink {
     final TransportContext context;
@@ -34,7 +34,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     private boolean secured;
     private boolean accepted;
     private boolean delivered;
-    /** Something has come since this was last reset. */
+    /** Whether data has arrived since this flag was last reset. */
     private boolean heard;
 
     private boolean partialKnown;
@@ -47,20 +47,20 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         this.openedAtNs = context.clock.nanoTime();
     }
 
-    /** The connection is there, TLS included; the handshake may begin. */
+    /** The connection is established, including TLS, so the handshake may begin. */
     abstract void onSecured();
 
-    /** A frame came before the handshake was accepted. */
+    /** Handles a handshake or a refusal. */
     abstract void onHandshakeFrame(FrameType type, UnsafeBuffer buffer, int offset, int length)
             throws BadFrameException, HandshakeRefusedException;
 
-    /** A frame came after. */
+    /** Handles a frame after the handshake. */
     abstract void onDataFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException;
 
-    /** The connection is closed, for the reason told. */
+    /** Called once when the connection closes. */
     abstract void onClosed(CloseReason reason, String problem);
 
-    /** Who this is, for messages to people. */
+    /** Describes the connection for log messages. */
     abstract String describe();
 
     final Channel channel() {
@@ -84,7 +84,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return accepted;
     }
 
-    /** The handshake is done: frames of all kinds may come. */
+    /** Marks the handshake as accepted, which allows all frame types. */
     final void accept() {
         accepted = true;
         if (assembler != null) {
@@ -92,7 +92,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
-    /** True if the connection stays, as far as is known. */
+    /** Whether the connection is not closing. */
     @Override
     public final boolean wantsMore() {
         return closing == null;
@@ -101,13 +101,13 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     /** Closes the connection, once, and counts why. */
     final void close(CloseReason reason, String problem) {
         if (begin(reason, problem) && ctx != null) {
-            // Until TLS is done its handler keeps a connection that it is to close, and waits for a step of the
-            // handshake.
+            // Bypass the TLS handler until its handshake is done, because it would delay the close for a handshake
+            // step.
             unwatched((secured ? ctx : ctx.pipeline().firstContext()).close());
         }
     }
 
-    /** Tells the peer why, then closes. */
+    /** Sends a refusal to the peer, then closes. */
     final void refuse(Reason reason, String problem) {
         if (begin(CloseReason.HANDSHAKE_REFUSED, problem) && ctx != null) {
             ByteBuf answer = ctx.alloc().buffer().writeBytes(HandshakeCodec.encodeRefusal(reason, problem));
@@ -115,7 +115,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
-    /** Looks for a peer that is too slow. Called now and then. */
+    /** Checks the handshake and frame timeouts. Called periodically. */
     void sweep(long nowNs) {
         if (!accepted && nowNs - openedAtNs > context.handshakeTimeoutNs) {
             close(CloseReason.HANDSHAKE_TIMEOUT, "the handshake timed out");
@@ -179,7 +179,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
-    /** True if anything has come since this was last asked. */
+    /** Whether data has arrived since the last call. */
     final boolean takeHeard() {
         boolean was = heard;
         heard = false;
@@ -254,7 +254,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
-    /** Runs our own code; what it throws closes this connection and nothing else. */
+    /** Runs a callback. An exception closes only this connection. */
     final void guarded(Runnable code) {
         try {
             code.run();

@@ -4,12 +4,13 @@ import io.netty.channel.Channel;
 import io.netty.channel.epoll.EpollChannelOption;
 
 /**
- * Spares a busy connection half of TCP's acknowledgements. Frames flow one way, so none can ride on an answer, and Linux sends one of its own at each read, which
- * costs about as much as a frame. Without TCP_QUICKACK it acknowledges every second segment. No sender waits for that: Nagle's algorithm is off. Does nothing
- * without the native transport. Owned by the connection's event loop.
+ * Halves the TCP ACKs of a busy connection. Frames flow one way, so ACKs cannot be piggybacked, and Linux sends one at
+ * each read, at about the cost of a frame. With TCP_QUICKACK off, it acknowledges every second segment. That delays no
+ * sender, because Nagle's algorithm is off. Does nothing without the native transport. Owned by the connection's event
+ * loop.
  */
 final class DelayedAcks {
-    /** The kernel forgets the option whenever a connection pauses, so it is set again after so many frames. */
+    /** The kernel resets the option whenever a connection pauses, so it is set again after this many frames. */
     static final int FRAMES = 128;
 
     private int frames;

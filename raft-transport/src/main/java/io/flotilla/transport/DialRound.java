@@ -10,14 +10,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of tries to reach a host: all its addresses in turn, and of a name all that it leads to. Each name is looked up anew, when its turn comes. Where the host
- * was reached last comes first. Owned by the event loop.
+ * One round of connection attempts to a host. It tries each address in order, and each IP address that a name resolves
+ * to. Names are resolved again in every round. The last address that worked is tried first. Owned by the event loop.
  */
 final class DialRound {
-    /** Somewhere to connect to: what was dialled, and one address that it leads to. */
+    /** A configured address, and one IP address that it resolves to. */
     record Target(HostAddress dialled, InetAddress resolved) {}
 
-    /** Of one name; more are not tried. */
+    /** The most IP addresses that are tried per name. */
     private static final int MAX_OF_NAME = 32;
 
     private static final int MAX_PROBLEMS = 8;
@@ -29,10 +29,8 @@ final class DialRound {
     private final Set<String> problems = new LinkedHashSet<>();
 
     /**
-     * A round that has not begun.
-     *
-     * @param addresses likeliest first
-     * @param reachedLast where a connection was up last; null if that is not known
+     * @param addresses in order of preference
+     * @param reachedLast the target of the last established connection; null if unknown
      */
     DialRound(List<HostAddress> addresses, @Nullable Target reachedLast) {
         this.addresses = addresses;
@@ -48,7 +46,10 @@ final class DialRound {
         return addresses.equals(others);
     }
 
-    /** Tells {@code whenKnown} where to connect next, on {@code loop}, perhaps before this returns; null when everything was tried. */
+    /**
+     * Passes the next target to {@code whenKnown}, or null if all were tried. That runs on {@code loop}, possibly
+     * before this returns.
+     */
     void next(Dialler dialler, EventLoop loop, Consumer<@Nullable Target> whenKnown) {
         if (!targets.isEmpty() || names.isEmpty()) {
             whenKnown.accept(targets.poll());
@@ -72,14 +73,14 @@ final class DialRound {
         }
     }
 
-    /** A try came to nothing. */
+    /** Records a failed attempt. */
     void failed(String problem) {
         if (problems.size() < MAX_PROBLEMS) {
             problems.add(problem);
         }
     }
 
-    /** Why nothing led to the host. */
+    /** Describes the failed attempts. */
     String words() {
         return String.join("; ", problems);
     }

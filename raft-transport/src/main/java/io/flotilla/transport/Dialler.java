@@ -19,10 +19,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Opens connections to other hosts. Names are looked up on a thread of its own, because that may block; it ends when it has
- * nothing to do.
- */
+/** Opens connections to other hosts. DNS lookups may block, so they run on a separate thread, which exits when idle. */
 final class Dialler implements AutoCloseable {
     /** Finds the addresses of a name; may block. */
     @FunctionalInterface
@@ -30,7 +27,7 @@ final class Dialler implements AutoCloseable {
         InetAddress[] lookUp(String host) throws UnknownHostException;
     }
 
-    /** Told what a look-up found, on the event loop: addresses, or none and why. */
+    /** Receives a lookup's addresses, or an empty list and the problem. Called on the event loop. */
     @FunctionalInterface
     interface Resolved {
         void done(List<InetAddress> addresses, String problem);
@@ -73,7 +70,7 @@ final class Dialler implements AutoCloseable {
         return resolver.lookUp(host)[0];
     }
 
-    /** Finds the addresses and tells {@code whenDone} on {@code loop}; at once for a literal one. */
+    /** Resolves the address and calls {@code whenDone} on {@code loop}; at once for a literal address. */
     void resolve(HostAddress address, EventLoop loop, Resolved whenDone) {
         InetAddress literal = address.literal();
         if (literal != null) {
@@ -96,7 +93,7 @@ final class Dialler implements AutoCloseable {
         }
     }
 
-    /** Begins to connect; {@code handler} carries on from there. A certificate must be valid for what was dialled, whatever that leads to. */
+    /** Starts connecting. The peer's certificate must be valid for the configured address, not the resolved one. */
     ChannelFuture connect(DialRound.Target target, ChannelHandler handler, EventLoop loop) {
         TlsContexts contexts = tls;
         Bootstrap bootstrap = new Bootstrap()
@@ -126,7 +123,7 @@ final class Dialler implements AutoCloseable {
         try {
             loop.execute(() -> whenDone.done(found, problem));
         } catch (RejectedExecutionException e) {
-            return; // the transport was closed meanwhile: nobody waits
+            return; // the transport has closed, so the result is not needed
         }
     }
 }

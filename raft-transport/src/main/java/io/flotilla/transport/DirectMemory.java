@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * uploads therefore cannot starve the others. Thread safe.
  */
 public final class DirectMemory {
-    /** With less a few large frames would be all that fits. */
+    /** With less, only a few large frames would fit. */
     private static final long LEAST_JVM_BYTES = 8L << 20;
 
     /** One for all hosts and servers of a process, since the JVM has one limit for them. */
@@ -32,7 +32,7 @@ public final class DirectMemory {
         return OF_JVM;
     }
 
-    /** @throws TransportException in words, if the JVM may use too little to carry frames */
+    /** @throws TransportException if the JVM's direct memory limit is too low */
     void requireEnough() throws TransportException {
         if (jvmBytes < LEAST_JVM_BYTES) {
             throw new TransportException(
@@ -75,7 +75,10 @@ public final class DirectMemory {
             return take(bytes, 1);
         }
 
-        /** As {@link #take}, up to twice of what is left to the others: for what must get through where {@link #take} has filled the share. */
+        /**
+         * As {@link #take}, but up to twice the memory that remains free, so that control frames pass when the share
+         * is full.
+         */
         boolean takeUrgent(long bytes) {
             return take(bytes, 2);
         }

@@ -11,19 +11,19 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts the bytes of one connection into frames. Whole frames are handed over where they lie in the read buffer; only one
- * that is spread over several reads is gathered, in a buffer that grows as its bytes arrive and never beyond the frame. Owned
- * by the event loop.
+ * Splits a connection's byte stream into frames. Complete frames are delivered in place from the read buffer. A frame
+ * that spans several reads is accumulated in a buffer that grows as data arrives, up to the frame's length. Owned by
+ * the event loop.
  */
 final class FrameAssembler {
-    /** Takes frames whose header and checksum were checked. The buffer is valid during the call only. */
+    /** Receives frames whose header and checksum are valid. The buffer is valid only during the call. */
     interface Sink {
         void onFrame(FrameType type, UnsafeBuffer buffer, int offset, int length) throws BadFrameException;
 
         /** A frame of a type that this version does not know. */
         void onUnknownFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException;
 
-        /** False once the connection is done: what was read behind it is dropped. */
+        /** False once the connection is closing. The remaining bytes are then dropped. */
         boolean wantsMore();
     }
 
@@ -42,7 +42,7 @@ final class FrameAssembler {
         this.sink = sink;
     }
 
-    /** Before this only frames that belong to a handshake are taken; their cap is small. */
+    /** Until this is called, only handshake frames are accepted. Their size limit is small. */
     void handshakeDone() {
         handshakeDone = true;
     }
@@ -52,7 +52,11 @@ final class FrameAssembler {
         return partial != null;
     }
 
-    /** Takes all bytes of {@code in}, which stays the caller's. @throws BadFrameException close the connection */
+    /**
+     * Consumes all bytes of {@code in}, which the caller still owns.
+     *
+     * @throws BadFrameException if the connection must be closed
+     */
     void read(ByteBuf in) throws BadFrameException {
         while (partial != null && in.isReadable() && sink.wantsMore()) {
             complete(partial, in);
@@ -79,7 +83,7 @@ final class FrameAssembler {
         }
     }
 
-    /** Gives back what was gathered. */
+    /** Releases the buffer of a partial frame. */
     void release() {
         if (partial != null) {
             partial.release();

@@ -5,11 +5,11 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * Stands before TLS and ends a connection that sends more than any handshake takes: while a step waits, all that comes is kept.
- * Leaves once TLS is done. Owned by the event loop.
+ * Precedes the TLS handler, and closes a connection that sends more than any handshake needs. The TLS handler would
+ * buffer all of it while a handshake step is queued. Removes itself once TLS is established. Owned by the event loop.
  */
 final class HandshakeBytes extends ChannelInboundHandlerAdapter {
-    /** Twice what the JDK takes as one message of a handshake. */
+    /** Twice the JDK's limit for one handshake message. */
     static final int MAX_BYTES = 64 * 1024;
 
     private final ConnectionHandler connection;

@@ -17,19 +17,17 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The costly steps of TLS handshakes, one after another on a thread of their own, so that a flood of them does not hold up
- * the event loop. A connection waits here with one step at most, and no longer than it is open: what waits is bounded by the
- * bounds on connections.
+ * Runs the expensive steps of TLS handshakes on one separate thread, so that a flood of handshakes does not stall the
+ * event loop. Each open connection has at most one step queued, so the connection limits bound the queue.
  *
- * <p>Hosts that were dialled go first. Accepted connections take turns by remote address, and of one address the newest step
- * goes first: where there are too many strangers the one that waits longest is closed, so that a step for it would most
- * likely be in vain. Thread safe.
+ * <p>Outbound connections go first. Inbound ones are served round-robin by remote address, and newest first within an
+ * address: under overload the oldest is evicted, so its step would probably be wasted. Thread safe.
  */
 final class HandshakeSteps implements AutoCloseable {
     private final ExecutorService thread;
-    /** Connections that wait, in the order in which they came. */
+    /** Outbound connections with a queued step, in FIFO order. */
     private final Deque<Connection> dialled = new ArrayDeque<>();
-    /** Those of each remote address, the next address first. No address is there without a connection. */
+    /** Inbound connections by remote address, in round-robin order. No queue is empty. */
     private final Map<InetAddress, Deque<Connection>> accepted = new LinkedHashMap<>();
 
     /** The thread has a step, or is about to take one. */
@@ -39,26 +37,26 @@ final class HandshakeSteps implements AutoCloseable {
         thread = Executors.newSingleThreadExecutor(new DefaultThreadFactory("flotilla-tls-" + hostId, true));
     }
 
-    /** Takes the steps of one connection; {@code remote} is null for a dialled one. */
+    /** The executor for one connection's steps. {@code remote} is null for an outbound connection. */
     Executor of(Channel channel, @Nullable InetAddress remote) {
         Connection connection = new Connection(channel, remote);
         unwatched(channel.closeFuture().addListener((ChannelFutureListener) closed -> forget(connection)));
         return connection;
     }
 
-    /** Runs something else of a moment between two steps. Not run once this is closed. */
+    /** Runs another short task between two steps. Does nothing once closed. */
     synchronized void run(Runnable work) {
         if (!thread.isShutdown()) {
             thread.execute(work);
         }
     }
 
-    /** Connections that wait. */
+    /** The number of connections with a queued step. */
     synchronized int waiting() {
         return dialled.size() + accepted.values().stream().mapToInt(Deque::size).sum();
     }
 
-    /** What waits is not done any more. */
+    /** Discards the queued steps. */
     @Override
     public synchronized void close() {
         thread.shutdownNow();
@@ -107,7 +105,7 @@ final class HandshakeSteps implements AutoCloseable {
         }
     }
 
-    /** Null if all have gone meanwhile. */
+    /** Null if all queued connections have closed. */
     private synchronized @Nullable Connection next() {
         if (!dialled.isEmpty() || accepted.isEmpty()) {
             return dialled.pollFirst();
@@ -120,7 +118,7 @@ final class HandshakeSteps implements AutoCloseable {
         turns.remove();
         Connection newest = those.removeLast();
         if (!those.isEmpty()) {
-            accepted.put(address, those); // behind all others
+            accepted.put(address, those); // at the end of the order
         }
         return newest;
     }
@@ -128,7 +126,7 @@ final class HandshakeSteps implements AutoCloseable {
     private final class Connection implements Executor {
         private final Channel channel;
         private final @Nullable InetAddress remote;
-        /** The last one given; Netty gives the next when it was done. */
+        /** The latest step. Netty submits the next only after this one has run. */
         private Runnable step = () -> {};
 
         private Connection(Channel channel, @Nullable InetAddress remote) {

@@ -15,7 +15,11 @@ record HostAddress(String host, int port) {
     private static final int MAX_PORT = 65_535;
     private static final char SCOPE = '%';
 
-    /** Reads {@code host:port} or {@code [v6]:port}. @throws IllegalArgumentException in words */
+    /**
+     * Parses {@code host:port} or {@code [v6]:port}.
+     *
+     * @throws IllegalArgumentException if the text is malformed
+     */
     static HostAddress parse(String text) {
         int colon = text.lastIndexOf(':');
         if (colon < 1) {
@@ -45,7 +49,10 @@ record HostAddress(String host, int port) {
         return new HostAddress(host, port);
     }
 
-    /** The literal address, or null when a name has to be looked up, or the scope of an IPv6 address, as in {@code fe80::1%eth0}, is no interface here. */
+    /**
+     * The literal address. Null for a name, and for an IPv6 address whose scope, as in {@code fe80::1%eth0}, is not a
+     * local interface.
+     */
     @Nullable
     InetAddress literal() {
         byte[] bytes = NetUtil.createByteArrayFromIpAddressString(host);
@@ -55,11 +62,11 @@ record HostAddress(String host, int port) {
         try {
             return host.indexOf(SCOPE) < 0 ? InetAddress.getByAddress(host, bytes) : InetAddress.getByName(host);
         } catch (UnknownHostException e) {
-            return null; // to look it up says why
+            return null; // the later lookup reports the reason
         }
     }
 
-    /** The host as certificates name it: the scope means something on one machine only. */
+    /** The host as certificates name it. An IPv6 scope has only local meaning. */
     String hostWithoutScope() {
         int scope = host.indexOf(SCOPE);
         return scope < 0 ? host : host.substring(0, scope);

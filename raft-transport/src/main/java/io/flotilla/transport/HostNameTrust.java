@@ -15,7 +15,7 @@ final class HostNameTrust extends X509ExtendedTrustManager {
         this.jdk = jdk;
     }
 
-    /** Leaves the name that {@code engine} has dialled to this class, if it is of that kind. Before the handshake begins. */
+    /** Turns off the JDK's host name check if this class has to verify the name. Call before the handshake. */
     static void prepare(SSLEngine engine) {
         if (isBeyondJdk(engine.getPeerHost())) {
             SSLParameters parameters = engine.getSSLParameters();

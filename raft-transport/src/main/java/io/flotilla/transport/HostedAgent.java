@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  *          wake                  loop               wake
  *  IDLE ─────────▶ SCHEDULED ─────────▶ RUNNING ─────────▶ WOKEN
  *   ▲                  ▲                 │   ▲               │
- *   └──── no work ─────┼─────────────────┘   └── next turn ──┘
- *                      └── turns used up: let the loop poll the network first
+ *   └──── no work ─────┼─────────────────┘   └── run again ──┘
+ *                      └── iteration limit: let the loop poll the network first
  *  any ── closed on the loop ──▶ ENDED
  * </pre>
  */
@@ -36,10 +36,10 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
     private static final int WOKEN = 3;
     private static final int ENDED = 4;
 
-    /** Turns in a row before the loop looks at the network again. */
+    /** Consecutive iterations before the loop polls the network again. */
     private static final int MAX_TURNS = 4;
 
-    /** Shortest pause before a deadline: one that stays in the past must not spin. */
+    /** The minimum timer delay, so that a deadline that stays in the past does not cause a busy loop. */
     private static final long MIN_PAUSE_NS = 50_000;
 
     private final EngineAgent agent;
@@ -66,8 +66,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
 
     @Override
     public void wake() {
-        // What was handed over before this call must be visible before the state is looked at: queues publish with
-        // release stores.
+        // Queues publish with release stores, so a fence must order the caller's writes before the read of the state.
         VarHandle.fullFence();
         while (true) {
             int seen = state.get();
@@ -86,7 +85,10 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         }
     }
 
-    /** {@inheritDoc} Called on the loop itself it cannot wait: from within the agent's own turn it answers false and the agent ends behind that turn. */
+    /**
+     * {@inheritDoc} It cannot wait on the loop itself. Within the agent's own iteration it returns false, and the
+     * agent stops after that iteration.
+     */
     @Override
     public boolean stop(long timeoutMs) {
         stopping = true;
@@ -104,10 +106,10 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         return ended.awaitUninterruptibly(timeoutMs, TimeUnit.MILLISECONDS);
     }
 
-    /** Runs some turns. On the loop. */
+    /** Runs a few iterations. On the loop. */
     @Override
     public void run() {
-        for (int turn = 0; turn < MAX_TURNS; turn++) {
+        for (int i = 0; i < MAX_TURNS; i++) {
             if (state.get() == ENDED) {
                 return;
             }
@@ -130,7 +132,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         }
     }
 
-    /** Behind this round of tasks: the loop polls the network before it comes to this agent again. */
+    /** Runs after the loop's current tasks, so that the loop polls the network before it runs this agent again. */
     private void runLater() {
         execute(this);
     }
@@ -162,7 +164,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         }
     }
 
-    /** Leaves an earlier timer alone: it fires, finds nothing to do, and the next one is set then. */
+    /** Keeps an earlier timer, which sets the next one when it fires. */
     private void scheduleTimer() {
         if (deadlineNs == Long.MAX_VALUE) {
             return;

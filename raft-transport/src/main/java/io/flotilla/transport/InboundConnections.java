@@ -11,9 +11,9 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The accepted connections. Strangers, whose handshake is not done, are bounded in all and per remote address; when there
- * are too many the one that waits longest goes, so that a flood cannot lock out a host whose handshake takes a moment. Of
- * each known host there is one connection. Owned by the event loop.
+ * The inbound connections: one per known host, plus those with a pending handshake. Pending ones are limited in total
+ * and per remote address. At a limit the oldest is evicted, so that a flood cannot lock out a host that completes its
+ * handshake quickly. Owned by the event loop.
  */
 final class InboundConnections {
     private final TransportLimits limits;
@@ -25,7 +25,7 @@ final class InboundConnections {
         this.limits = limits;
     }
 
-    /** Takes a connection in, or answers false when all there may be are those of known hosts. */
+    /** Admits a connection. Returns false if known hosts use up the limit. */
     boolean admit(InboundHandler connection) {
         InetAddress remote = connection.remote();
         if (strangersByAddress.getOrDefault(remote, 0) >= limits.maxInboundPerAddress()) {
@@ -42,7 +42,7 @@ final class InboundConnections {
         return true;
     }
 
-    /** The host connected (again): an older connection of it is closed before any frame of the new one is delivered. */
+    /** Registers a host's connection. Its previous one is closed before any frame of the new one is delivered. */
     void accepted(String hostId, InboundHandler connection) {
         forgetStranger(connection);
         InboundHandler former = byHost.put(hostId, connection);
@@ -63,15 +63,15 @@ final class InboundConnections {
         all().forEach(connection -> connection.sweep(nowNs));
     }
 
-    /** Ends connections of hosts from which nothing has come for so long, though they would say something; {@code told} learns of each, and for how long. */
-    void endSilent(long longerThanNs, ObjLongConsumer<String> told) {
+    /** Closes the connections whose keepalives have timed out, and reports each host and its idle time. */
+    void endSilent(long longerThanNs, ObjLongConsumer<String> listener) {
         new ArrayList<>(byHost.entrySet()).forEach(host -> {
             InboundHandler connection = host.getValue();
             long silentNs = connection.silentNs();
             if (silentNs > longerThanNs) {
                 connection.close(
                         CloseReason.SILENT, "keepalive timed out: the network is down or the peer is unresponsive");
-                told.accept(host.getKey(), silentNs);
+                listener.accept(host.getKey(), silentNs);
             }
         });
     }

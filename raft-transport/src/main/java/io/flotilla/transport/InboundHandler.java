@@ -15,13 +15,13 @@ import java.net.InetSocketAddress;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The accepting end: the peer speaks first, is judged, is answered; then its frames go to the listener. */
+/** The accepting end. It validates and answers the peer's handshake, then delivers frames to the listener. */
 final class InboundHandler extends ConnectionHandler {
     private final InboundConnections connections;
     private final InetAddress remote;
     private final DelayedAcks acks = new DelayedAcks();
     private @Nullable String fromHostId;
-    /** The host says now and then that it lives. */
+    /** Whether the peer has sent a keepalive, so that more are expected. */
     private boolean saysSo;
 
     private long silentNs;
@@ -38,7 +38,7 @@ final class InboundHandler extends ConnectionHandler {
         return remote;
     }
 
-    /** Who it is, once it was accepted. */
+    /** The peer's host id; null before the handshake. */
     @Nullable
     String fromHostId() {
         return fromHostId;
@@ -47,20 +47,20 @@ final class InboundHandler extends ConnectionHandler {
     @Override
     void sweep(long nowNs) {
         super.sweep(nowNs);
-        // A pause of this process is no silence of the other: what has come meanwhile waits to be read.
+        // A pause of this process must not count as idle time, because data may be waiting unread.
         long passedNs = Math.min(nowNs - sweptNs, context.lifeSignNs);
         sweptNs = nowNs;
         silentNs = takeHeard() ? 0 : silentNs + passedNs;
     }
 
-    /** For how long nothing has come from a host that would say something; 0 where that means nothing. */
+    /** The time since data last arrived; 0 if the peer sends no keepalives. */
     long silentNs() {
         return saysSo ? silentNs : 0;
     }
 
     @Override
     void onSecured() {
-        // The peer speaks first.
+        // The peer sends its handshake first.
     }
 
     @Override

@@ -10,13 +10,14 @@ import io.flotilla.spi.FrameParts;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The frame by which a host says on each of its connections, also on one where nothing else is said, that it lives. Who says so is held to it: when nothing comes any
- * more the path is broken, though nobody has told. Hosts of earlier releases take the frame and send none, and their silence means nothing.
+ * The frame that a host sends periodically on each outbound connection, even an idle one. Once a peer has sent one, a
+ * timeout without data means that the path is broken. Hosts of earlier releases accept the frame but send none, so
+ * they get no timeout.
  */
 final class Keepalive {
     private Keepalive() {}
 
-    /** The frame of the host, and the run of it, that has written {@code handshake}. */
+    /** The keepalive frame for the process that wrote {@code handshake}. */
     static byte[] of(byte[] handshake) throws BadFrameException {
         Handshake own = HandshakeCodec.decode(new UnsafeBuffer(handshake), 0, handshake.length);
         FrameWriter writer = new FrameWriter();

@@ -60,7 +60,7 @@ public final class NettyTransport implements Transport {
     private volatile @Nullable Channel server;
     private volatile @Nullable String listenWarning;
     private @Nullable String addressProblem;
-    /** When the TLS files were looked at last. Owned by the event loop. */
+    /** When the TLS files were last checked for changes. Owned by the event loop. */
     private long lookedNs;
 
     private boolean started;
@@ -92,12 +92,12 @@ public final class NettyTransport implements Transport {
         return factory(config, InetAddress::getAllByName);
     }
 
-    /** The same where names lead to what {@code resolver} says. */
+    /** As above, with a custom resolver. */
     static TransportFactory factory(NettyTransportConfig config, Dialler.Resolver resolver) {
         return factory(config, resolver, DirectMemory.ofJvm());
     }
 
-    /** The same with memory of its own. */
+    /** As above, with a separate memory budget. */
     static TransportFactory factory(NettyTransportConfig config, Dialler.Resolver resolver, DirectMemory memory) {
         return (deployment, hostId, listenAddress, clock) -> {
             NettyVersion.require();
@@ -144,7 +144,7 @@ public final class NettyTransport implements Transport {
         started = true;
         context.setListener(listener);
         ChannelFuture bound = Acceptor.bind(whereToListen(), context, options, loops, tls, inbound);
-        server = bound.channel(); // who connects at once is told the local address
+        server = bound.channel(); // set early, because a first handshake needs the local address
         if (!bound.awaitUninterruptibly().isSuccess()) {
             throw new TransportException(
                     "host " + context.hostId + " cannot listen on " + listenAddress + ": "
@@ -333,8 +333,8 @@ public final class NettyTransport implements Transport {
                 changes.add(lane::close);
             }
         });
-        // Before anything dials: who is told of a connection sends on it at once. First for those who flush, then for
-        // those who send.
+        // Publish the lanes before dialling, because the listener sends as soon as it is notified of a connection.
+        // Publish the array for flush before the map for send.
         laneArray = order.toArray(new OutboundLane[0]);
         lanes = after;
         changes.forEach(loop::execute);

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Which Netty the program has: often another library has brought an older one, or a part of it. */
+/** Checks the Netty version on the class path. Other libraries often bring in older Netty modules. */
 final class NettyVersion {
     private static final String TITLE = "Netty/";
     private static final int MAJOR = 4;
@@ -17,7 +17,7 @@ final class NettyVersion {
 
     private NettyVersion() {}
 
-    /** @throws TransportException naming every part that is too old */
+    /** @throws TransportException naming every module that is too old */
     static void require() throws TransportException {
         List<String> old = new ArrayList<>();
         for (Class<?> each : List.of(PlatformDependent.class, ByteBuf.class, EventLoop.class, SslHandler.class)) {
@@ -32,12 +32,14 @@ final class NettyVersion {
         }
     }
 
-    /** The refusal of a program in which something of Netty is missing. */
+    /** The error for a missing Netty class or method. */
     static TransportException missing(LinkageError cause) {
         return refusal("a Netty without " + cause.getMessage(), cause);
     }
 
-    /** Title and version of a jar if it is an older Netty; null if not, or where they say nothing, as in a jar of several. */
+    /**
+     * The jar's title and version if it is an older Netty. Null otherwise, or if they are unknown, as in an uber jar.
+     */
     static @Nullable String tooOld(@Nullable String title, @Nullable String version) {
         if (title == null || version == null || !title.startsWith(TITLE)) {
             return null;

@@ -12,7 +12,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** The dialling end: speaks first, judges the answer, then only writes. */
+/** The dialling end. It sends its handshake, validates the response, and then only writes. */
 final class OutboundHandler extends ConnectionHandler {
     private final OutboundLane lane;
     private byte[] lifeSign = {};
@@ -41,7 +41,7 @@ final class OutboundHandler extends ConnectionHandler {
         unwatched(channel().writeAndFlush(out, channel().voidPromise()));
     }
 
-    /** Says that this host lives; what waits to be written says so as well. */
+    /** Sends a keepalive, unless the channel is backed up. The pending data then serves as one. */
     void sendKeepalive() {
         if (channel().isWritable()) {
             ByteBuf out = channel().alloc().buffer(lifeSign.length).writeBytes(lifeSign);

@@ -15,8 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one ordered connection from this host to another: its queue, and dialling it again and again, a {@link DialRound} each time. Frames are put by any
- * thread; all else is the event loop's.
+ * The one ordered connection from this host to another: its send queue, and reconnection with one {@link DialRound} per attempt. Any thread may queue frames; the rest runs on the event loop.
  *
  * <pre>
  *  WAITING ──pause over──▶ DIALLING ──handshake accepted──▶ UP
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class OutboundLane {
-    /** Rounds of one drain before other connections get their turn. */
+    /** Write rounds per drain, before yielding to other connections. */
     private static final int MAX_DRAIN_ROUNDS = 16;
 
     private final String hostId;
@@ -37,16 +36,16 @@ final class OutboundLane {
     private final Runnable unreachableTask = this::tellUnreachable;
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
     private final AtomicBoolean unreachableScheduled = new AtomicBoolean();
-    /** Likeliest first; never empty. */
+    /** In order of preference; never empty. */
     private List<HostAddress> addresses;
 
     private @Nullable OutboundHandler connection;
-    /** Where {@link #connection} leads, or the last one led. */
+    /** The target of the current or last {@link #connection}. */
     private DialRound.@Nullable Target target;
-    /** Where a connection was up last; null when a later try there failed. */
+    /** The target of the last established connection; null if a later attempt there failed. */
     private DialRound.@Nullable Target reachedLast;
 
-    /** The tries under way, or the one that led to the connection; null while waiting. */
+    /** The round in progress, or the one that made the connection; null during backoff. */
     private @Nullable DialRound round;
 
     private @Nullable ScheduledFuture<?> redial;
@@ -103,12 +102,12 @@ final class OutboundLane {
         return new ConnectionInfo(connected, outbox.sent(), outbox.dropped(), connected ? "" : lastProblem);
     }
 
-    /** Dials; a connection to an address that is not among these is closed, which dials anew. */
+    /** Sets the addresses and dials. A connection to any other address is closed, which causes a redial. */
     void dial(List<HostAddress> newAddresses) {
         boolean same = addresses.equals(newAddresses);
         addresses = newAddresses;
         if (!same && !connected) {
-            reachedLast = null; // there is news of where it is
+            reachedLast = null; // the new addresses take precedence
         }
         if (closed || resolving) {
             return;
@@ -145,7 +144,7 @@ final class OutboundLane {
         outbox.close();
     }
 
-    /** Looks for a peer that does not read or answer. Called now and then. */
+    /** Checks for timeouts, and sends a keepalive if one is due. Called periodically. */
     void sweep(long nowNs) {
         if (connection == null) {
             return;
@@ -159,14 +158,17 @@ final class OutboundLane {
         }
     }
 
-    /** Nothing has come from the host for {@code silentNs}: a connection that is older than that leads nowhere either, and another way is looked for. */
+    /**
+     * The host's inbound connection has been idle for {@code silentNs}. An older outbound one is presumed broken too,
+     * and is redialled.
+     */
     void onSilence(long silentNs, long nowNs) {
         if (connection != null && up != null && nowNs - upSinceNs > silentNs) {
             connection.close(CloseReason.SILENT, hostId + " has stopped sending keepalives");
         }
     }
 
-    /** Writes what is queued as far as the connection takes it. On the event loop. */
+    /** Writes queued frames while the channel is writable. On the event loop. */
     void drain() {
         Channel channel = up;
         if (channel == null || draining) {
@@ -248,7 +250,7 @@ final class OutboundLane {
         }
     }
 
-    /** Tries what comes next in the round, or begins another one if the addresses have changed. */
+    /** Tries the round's next target, or starts a new round if the addresses have changed. */
     private void dialNext(DialRound present) {
         round = present;
         resolving = true;
@@ -278,7 +280,7 @@ final class OutboundLane {
             String problem = "cannot reach " + next.dialled() + ": " + ConnectionHandler.words(done.cause());
             if (loop.inEventLoop()) {
                 handler.close(CloseReason.IO, problem);
-            } else { // without descriptors there is no channel, and Netty tells on another thread
+            } else { // out of file descriptors: Netty has no channel, and reports on another thread
                 execute(() -> handler.close(CloseReason.IO, problem));
             }
         });

@@ -7,8 +7,9 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frames that wait for one connection, small ones side by side in shared buffers: control first, each kind in order. Bounded
- * by bytes of its own and by its share of {@link DirectMemory}. Thread safe: any thread puts, the event loop takes; the lock is held for one copy.
+ * The send queue of one connection. Control frames go first, and each kind is FIFO. Small frames are packed into
+ * shared buffers. It is bounded by its own byte limit and by its share of {@link DirectMemory}. Thread safe: any
+ * thread offers, and the event loop polls. The lock is held for one copy.
  */
 final class Outbox {
     private static final int[] CHUNK_BYTES = {4 << 10, 32 << 10, 128 << 10};
@@ -31,7 +32,7 @@ final class Outbox {
         this.maxBytes = maxBytes;
     }
 
-    /** Copies a frame into the queue; false if it was dropped because there is no connection or no room. */
+    /** Copies a frame into the queue. Returns false if it was dropped because there is no connection or no space. */
     synchronized boolean offer(FrameParts frame) {
         int length = frame.totalLength();
         int limit = frame.isControl() ? maxBytes + TransportLimits.CONTROL_RESERVE_BYTES : maxBytes;
@@ -59,7 +60,7 @@ final class Outbox {
         return true;
     }
 
-    /** Null where there is no memory: that is a full queue, whoever else has it. */
+    /** Returns null if no memory is available, which counts as a full queue. */
     private @Nullable ByteBuf allocate(int bytes, boolean urgent) {
         if (!(urgent ? memory.takeUrgent(bytes) : memory.take(bytes))) {
             return null;
@@ -72,12 +73,12 @@ final class Outbox {
         }
     }
 
-    /** True if something waits. A hint for any thread; never misses what the asking thread put. */
+    /** Whether frames are queued. A hint for any thread, which never misses that thread's own frames. */
     boolean isPending() {
         return pending;
     }
 
-    /** The next bytes to write, now the caller's; null if nothing waits. */
+    /** The next buffer to write, which the caller then owns; null if the queue is empty. */
     synchronized @Nullable ByteBuf poll() {
         ByteBuf next = control.pollFirst();
         if (next == null) {
@@ -96,12 +97,12 @@ final class Outbox {
         return next;
     }
 
-    /** Takes frames from now on. */
+    /** Starts accepting frames. */
     synchronized void open() {
         open = true;
     }
 
-    /** Drops what waits and takes nothing until opened again. */
+    /** Drops the queued frames, and rejects new ones until the next {@link #open}. */
     synchronized void close() {
         open = false;
         pending = false;
@@ -119,12 +120,12 @@ final class Outbox {
         }
     }
 
-    /** Frames handed to the network; those in a queue that is partly written count when it is empty. */
+    /** Frames passed to the network. They are counted only when the queue becomes empty. */
     synchronized long sent() {
         return sent;
     }
 
-    /** Frames that were not taken, or were dropped with their connection. */
+    /** Frames that were rejected, or dropped with their connection. */
     synchronized long dropped() {
         return dropped;
     }

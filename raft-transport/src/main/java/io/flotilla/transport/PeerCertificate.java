@@ -9,8 +9,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Who a certificate says its owner is: a subject alternative name of type URI, {@code flotilla://<deployment>/<hostId>},
- * character by character. Any certificate of the CA without it is nobody here.
+ * Reads the host id from a certificate: a URI subject alternative name of exactly the form {@code
+ * flotilla://<deployment>/<hostId>}. A certificate without one is rejected, even if the CA signed it.
  */
 final class PeerCertificate {
     private static final String SCHEME = "flotilla://";
@@ -21,7 +21,7 @@ final class PeerCertificate {
     /**
      * The host id that the peer of {@code session} is certified for.
      *
-     * @throws SSLPeerUnverifiedException in words, if its certificate names no host of {@code deployment}, or several
+     * @throws SSLPeerUnverifiedException if its certificate names no host of {@code deployment}, or several
      */
     static String hostId(SSLSession session, String deployment) throws SSLPeerUnverifiedException {
         Certificate[] chain = session.getPeerCertificates();

@@ -4,7 +4,7 @@ import io.flotilla.spi.Clock;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
-/** Warns once a second at most: a peer decides how often there is reason to. Owned by the event loop. */
+/** Logs at most one warning per second, because peers control how often warnings occur. Owned by the event loop. */
 final class QuietLog {
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
 

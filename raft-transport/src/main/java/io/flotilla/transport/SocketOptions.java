@@ -21,14 +21,12 @@ record SocketOptions(ByteBufAllocator allocator, int connectTimeoutMs, int userT
      * its timeouts, and lets pulses pass.
      */
     private static final int READS_PER_POLL = 16;
-    /** What a connection takes beyond its socket's buffer; more waits in the outbox, where control overtakes data. */
+    /** Limits Netty's write buffer. Further frames wait in the outbox, where control frames overtake data. */
     private static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(256 << 10, 1 << 20);
 
     /**
-     * Options of a transport.
-     *
-     * @param userTimeoutMs so long may bytes go unacknowledged before the kernel ends a connection, where it can be told so: a path that drops packets in silence is not told
-     *     otherwise for a quarter of an hour, as little traffic fits the socket's buffer; 0 where it cannot
+     * @param userTimeoutMs TCP_USER_TIMEOUT, or 0 if it is not supported. Without it, a path that silently drops
+     *     packets goes unnoticed for about 15 minutes, because light traffic fits in the socket buffer
      */
     static SocketOptions of(int connectTimeoutMs, int userTimeoutMs) {
         return new SocketOptions(PooledByteBufAllocator.DEFAULT, connectTimeoutMs, userTimeoutMs);

@@ -4,13 +4,13 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Notices when bytes wait for one connection and none of them moves, whatever is written behind them. Owned by the event loop. */
+/** Detects a connection whose pending writes make no progress, even if more are added. Owned by the event loop. */
 final class StallWatch {
     private @Nullable Object first;
     private long taken;
     private long sinceNs;
 
-    /** For how long, as far as was looked, nothing has moved of what waits; 0 if nothing waits. */
+    /** How long the pending writes have been seen to make no progress; 0 if there are none. */
     long stalledNs(Channel channel, long nowNs) {
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         Object nowFirst = waiting == null ? null : waiting.current();

@@ -8,7 +8,7 @@ import java.time.InstantSource;
 import java.util.List;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
-/** Both ends of TLS connections of one host: its credentials as they are now, and the thread for handshakes. */
+/** Creates a host's client and server TLS handlers from its current credentials, and owns the handshake thread. */
 final class TlsContexts implements AutoCloseable {
     private final TlsCredentials credentials;
     private final HandshakeSteps steps;
@@ -55,7 +55,7 @@ final class TlsContexts implements AutoCloseable {
         return steps.waiting();
     }
 
-    /** Looks for renewed files, soon and on another thread. */
+    /** Checks for renewed files on the handshake thread. */
     void lookSoon() {
         steps.run(credentials::look);
     }

@@ -31,13 +31,13 @@ public final class TlsCredentials {
     private static final Logger LOG = LoggerFactory.getLogger(TlsCredentials.class);
     private static final String PROTOCOL = "TLSv1.3";
 
-    /** Refuses files for a reason of its own. */
+    /** An additional validation of the files. */
     @FunctionalInterface
     interface Check {
         void accept(CertificateFiles files) throws TransportException;
     }
 
-    /** What the files led to, and how they were: a change of any is one of all. */
+    /** The contexts built from the files, and the files' attributes. A change to any file reloads all of them. */
     private record Loaded(JdkSslContext server, SslContext client, List<Expiry> expiries, List<Object> state) {}
 
     private final NettyTransportConfig.TlsFiles files;
@@ -47,7 +47,7 @@ public final class TlsCredentials {
     /** Why newer files are not used; null while the newest are. */
     private volatile @Nullable String problem;
 
-    /** Of the files that {@link #problem} is about. */
+    /** The attributes of the files that caused {@link #problem}. */
     private @Nullable List<Object> refusedState;
 
     TlsCredentials(NettyTransportConfig.TlsFiles files, Check check, InstantSource time) throws TransportException {
@@ -75,12 +75,15 @@ public final class TlsCredentials {
         return loaded.server.context();
     }
 
-    /** The first handler of an accepted connection; who connects needs a certificate of the same authority. */
+    /** The TLS handler of an inbound connection. It requires a client certificate from a trusted CA. */
     SslHandler server(ByteBufAllocator allocator, Executor steps) {
         return loaded.server.newHandler(allocator, steps);
     }
 
-    /** The first handler of a connection to {@code host}, a name or an address, for which the other side's certificate must be valid. */
+    /**
+     * The TLS handler of an outbound connection. The peer's certificate must be valid for {@code host}, a name or an
+     * address.
+     */
     SslHandler client(ByteBufAllocator allocator, String host, int port, Executor steps) {
         SslHandler handler = loaded.client.newHandler(allocator, host, port, steps);
         HostNameTrust.prepare(handler.engine());
@@ -110,14 +113,14 @@ public final class TlsCredentials {
 
     /** Returns operator warnings, if the certificate or its CA expires within 30 days or replaced files are invalid. */
     public List<String> warnings() {
-        List<String> words = new ArrayList<>(2);
+        List<String> warnings = new ArrayList<>(2);
         String refused = problem;
         if (refused != null) {
-            words.add(refused);
+            warnings.add(refused);
         }
         Instant now = time.instant();
-        loaded.expiries.stream().filter(expiry -> expiry.isNear(now)).forEach(expiry -> words.add(expiry.message(now)));
-        return words;
+        loaded.expiries.stream().filter(expiry -> expiry.isNear(now)).forEach(expiry -> warnings.add(expiry.message(now)));
+        return warnings;
     }
 
     private Loaded load() throws TransportException {
@@ -146,7 +149,7 @@ public final class TlsCredentials {
         }
     }
 
-    /** Differs once a file was written or another one is in its place. */
+    /** The files' attributes, which change when a file is written or replaced. */
     private List<Object> state() {
         List<Object> state = new ArrayList<>();
         for (Path file : List.of(files.ca(), files.certificate(), files.key())) {

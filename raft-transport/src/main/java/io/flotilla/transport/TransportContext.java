@@ -7,7 +7,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What every connection of one transport needs to know. Immutable but for the listener, which is set once before any connection. */
+/**
+ * The state that all connections of a transport share. Immutable, except that the listener is set once before any
+ * connection.
+ */
 final class TransportContext {
     private static final Logger LOGGER = LoggerFactory.getLogger(NettyTransport.class);
 
@@ -20,7 +23,7 @@ final class TransportContext {
     final QuietLog quietLog;
     final long handshakeTimeoutNs;
     final long frameTimeoutNs;
-    /** Between two signs of life: some may be late within {@link #frameTimeoutNs}, after which silence ends a connection. */
+    /** The interval between keepalives. It lets a few be late before {@link #frameTimeoutNs} closes the connection. */
     final long lifeSignNs;
 
     private volatile @Nullable TransportListener listener;
@@ -49,12 +52,12 @@ final class TransportContext {
         return present;
     }
 
-    /** Something of ours threw: a person should know, and nothing else happens. */
+    /** Logs an unexpected exception from Flotilla's own code. */
     void internalError(String where, Throwable cause) {
         LOGGER.error("[{}] {}: internal error, the connection is closed", hostId, where, cause);
     }
 
-    /** True for reasons that point at a misconfigured or hostile peer; the rest is daily life. */
+    /** True for reasons that suggest a misconfigured or hostile peer. The others are routine. */
     boolean warrantsWarning(CloseReason reason) {
         return switch (reason) {
             case BAD_FRAME, HANDSHAKE_REFUSED, TLS, STALLED, SILENT, TOO_MANY, NO_MEMORY -> true;

@@ -69,7 +69,7 @@ public record TransportLimits(
                 maxQueuedBytes, handshakeTimeoutMs, frameTimeoutMs, reconnectMinMs, reconnectMaxMs, inAll, perAddress);
     }
 
-    /** So long may bytes that were sent go unacknowledged; later than {@link #frameTimeoutMs}, which knows better why. */
+    /** The TCP user timeout. It is longer than {@link #frameTimeoutMs}, which gives a more specific reason. */
     int silenceTimeoutMs() {
         return (int) Math.min(Integer.MAX_VALUE, Math.max(LEAST_SILENCE_MS, 2L * frameTimeoutMs));
     }

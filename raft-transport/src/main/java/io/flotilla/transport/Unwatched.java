@@ -2,10 +2,10 @@ package io.flotilla.transport;
 
 import java.util.concurrent.Future;
 
-/** Says that nobody looks at a future: what fails shows as a closed connection, which its handler is told. */
+/** Marks a future as deliberately ignored. A failure closes the connection, which notifies its handler. */
 final class Unwatched {
     private Unwatched() {}
 
-    @SuppressWarnings("UnusedVariable") // that it is not used is the point
+    @SuppressWarnings("UnusedVariable") // deliberately unused
     static void unwatched(Future<?> future) {}
 }

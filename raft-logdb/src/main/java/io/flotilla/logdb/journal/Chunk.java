@@ -6,28 +6,28 @@ import org.jspecify.annotations.Nullable;
 final class Chunk {
     final long sequence;
 
-    /** Values that carry it, under consecutive sequences. */
+    /** The number of store values that hold the chunk, under consecutive sequence numbers. */
     final int values;
 
-    /** Bytes it takes on the disk. */
+    /** Its size on disk. */
     final int roomBytes;
 
-    /** Whose records are in it, needed or not: one element a record. */
-    final ReplicaLog[] mentions;
+    /** The replica of each record in the chunk, live or not. */
+    final ReplicaLog[] owners;
 
-    /** Bytes of blocks that are still needed, with their records. */
+    /** The bytes of its live blocks and their records. */
     int liveBytes;
 
     /** Replicas whose newest record is here. */
     int summaries;
 
-    /** True if it could not be read when it was to be compacted: left alone since. */
+    /** Whether compaction found it corrupt, and so skips it. */
     boolean unreadable;
 
-    /** True while it may stand in the wrong list. */
+    /** Whether it may be in the wrong bucket. */
     boolean unsettled;
 
-    /** The list it stands in; -1 for none. */
+    /** Its bucket in the {@link ChunkTable}; -1 for none. */
     int bucket = -1;
 
     @Nullable
@@ -36,14 +36,14 @@ final class Chunk {
     @Nullable
     Chunk next;
 
-    Chunk(long sequence, int values, int roomBytes, ReplicaLog[] mentions) {
+    Chunk(long sequence, int values, int roomBytes, ReplicaLog[] owners) {
         this.sequence = sequence;
         this.values = values;
         this.roomBytes = roomBytes;
-        this.mentions = mentions;
+        this.owners = owners;
     }
 
-    /** True if nothing would be lost with it. */
+    /** Whether it holds no live data. */
     boolean isDead() {
         return liveBytes == 0 && summaries == 0;
     }

@@ -25,8 +25,8 @@ final class ChunkReader {
     private int blocksEnd;
 
     /**
-     * @param store what messages call the store
-     * @param key a scratch for keys, in memory that the store can take them from
+     * @param store the store's name for error messages
+     * @param key a scratch buffer for keys, in memory that the store accepts
      */
     ChunkReader(String store, UnsafeBuffer key) {
         this.store = store;
@@ -41,7 +41,7 @@ final class ChunkReader {
         parseHead(value, sequence);
     }
 
-    /** Takes the head out of a chunk's first value and checks it. */
+    /** Copies and validates the head in a chunk's first value. */
     void parseHead(DirectBuffer value, long sequence) throws LogDbException {
         int available = value.capacity();
         if (available < JournalLayout.CHUNK_HEAD_LENGTH) {
@@ -103,7 +103,7 @@ final class ChunkReader {
         return head.getInt(JournalLayout.CHUNK_LENGTH, LE);
     }
 
-    /** How many values carry the chunk read last. */
+    /** The number of store values that hold the chunk read last. */
     int values() {
         return head.getInt(JournalLayout.CHUNK_VALUES, LE);
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   bucket   0        1 … 15                                   16
- *            dead     live share below (n / 15) of its room    full
+ *            dead     live share below (n / 15) of its size    full
  * </pre>
  */
 final class ChunkTable {
@@ -19,7 +19,7 @@ final class ChunkTable {
     private static final int FULL = 16;
     private static final int STEPS = 15;
 
-    /** Chunks that are found without the map, a power of two: a batch touches few of them, and each for every one of its groups. */
+    /** The size of the lookup cache, a power of two. A batch touches few chunks, but once for each of its groups. */
     private static final int RECENT = 8;
 
     private final @Nullable Chunk[] recent = new Chunk[RECENT];
@@ -31,13 +31,13 @@ final class ChunkTable {
     /** Bytes on the disk of all chunks. */
     private long roomBytes;
 
-    /** Of these, bytes of the dead. */
+    /** Of these, the bytes of dead chunks. */
     private long deadBytes;
 
-    /** Bytes in them that are still needed. */
+    /** The live bytes of all chunks. */
     private long liveBytes;
 
-    /** Adds a chunk; {@link #settle} once what lives in it has been counted. */
+    /** Adds a chunk. Call {@link #settle} once its live data is counted. */
     void add(Chunk chunk) {
         bySequence.put(chunk.sequence, chunk);
         roomBytes += chunk.roomBytes;
@@ -70,20 +70,22 @@ final class ChunkTable {
         liveBytes -= chunk.liveBytes;
     }
 
-    /** Counts; {@link #settle} at the end. */
+    /** Adjusts a chunk's live bytes. Call {@link #settle} afterwards. */
     void addLive(Chunk chunk, int bytes) {
         chunk.liveBytes += bytes;
         liveBytes += bytes;
         unsettle(chunk);
     }
 
-    /** Counts; {@link #settle} at the end. */
+    /** Adjusts a chunk's number of live log summaries. Call {@link #settle} afterwards. */
     void addSummary(Chunk chunk, int count) {
         chunk.summaries += count;
         unsettle(chunk);
     }
 
-    /** Puts all chunks that were counted in into the lists where they belong: once a batch, which may count thousands of times. */
+    /**
+     * Moves the changed chunks to their buckets. Called once per batch, because a batch can make thousands of changes.
+     */
     void settle() {
         for (int i = 0; i < unsettled.size(); i++) {
             Chunk chunk = unsettled.get(i);
@@ -114,7 +116,7 @@ final class ChunkTable {
         return heads[DEAD];
     }
 
-    /** The first chunk of the emptiest list that has one and is not full. Null if there is none. */
+    /** The first chunk of the emptiest bucket, excluding dead and full chunks. Null if there is none. */
     @Nullable
     Chunk emptiest() {
         for (int bucket = DEAD + 1; bucket < FULL; bucket++) {
@@ -151,7 +153,10 @@ final class ChunkTable {
         return roomBytes;
     }
 
-    /** Bytes that are not needed, in chunks that hold something needed: what only moving that makes free. The dead do not count: moving more for them makes commits slower, and more die. */
+    /**
+     * The garbage in partly live chunks, which only compaction can free. Dead chunks do not count: compacting more
+     * because of them would slow commits and create more dead chunks.
+     */
     long wastedBytes() {
         return roomBytes - deadBytes - liveBytes;
     }

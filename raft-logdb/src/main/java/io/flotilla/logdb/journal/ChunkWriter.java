@@ -19,8 +19,8 @@ final class ChunkWriter {
     private final MutableDirectBuffer key;
 
     /**
-     * @param store tells what values take on the disk
-     * @param key a scratch for keys, in memory that the store can take them from
+     * @param store provides the size of values on disk
+     * @param key a scratch buffer for keys, in memory that the store accepts
      */
     ChunkWriter(OrderedStore store, MutableDirectBuffer key) {
         this.store = store;
@@ -28,11 +28,11 @@ final class ChunkWriter {
     }
 
     /**
-     * Appends records {@code [from, to)} of the plan as one chunk and tells them where they are. Its values stand under consecutive sequences
-     * from {@code sequence}.
+     * Appends records {@code [from, to)} of the plan as one chunk, and sets their locations. Its values get
+     * consecutive sequence numbers from {@code sequence}.
      */
     Chunk write(OrderedStore.Write txn, WritePlan plan, int from, int to, long sequence) throws LogDbException {
-        ReplicaLog[] mentions = new ReplicaLog[to - from];
+        ReplicaLog[] owners = new ReplicaLog[to - from];
         int headLength = JournalLayout.CHUNK_HEAD_LENGTH;
         int length = 0;
         for (int i = from; i < to; i++) {
@@ -41,7 +41,7 @@ final class ChunkWriter {
             if (record.isSummary()) {
                 record.origin = sequence;
             }
-            mentions[i - from] = record.log();
+            owners[i - from] = record.log();
             headLength = record.encode(roomAt(headLength), headLength);
             length += record.length;
         }
@@ -53,10 +53,10 @@ final class ChunkWriter {
         } else {
             writePieces(txn, plan.record(from), sequence, length, headLength);
         }
-        return new Chunk(sequence, values, roomOf(store, length, values), mentions);
+        return new Chunk(sequence, values, roomOf(store, length, values), owners);
     }
 
-    /** How many values carry a chunk of this length. */
+    /** The number of store values that a chunk of this length needs. */
     static int valuesFor(int length) {
         int rest = length - JournalLayout.MAX_VALUE_LENGTH;
         int piece = JournalLayout.MAX_VALUE_LENGTH - JournalLayout.CONTINUATION_HEAD_LENGTH;
@@ -79,7 +79,7 @@ final class ChunkWriter {
         return room;
     }
 
-    /** The head's bytes, long enough for a record at {@code at}. */
+    /** Returns the head's array, grown if needed to fit a record at {@code at}. */
     private byte[] roomAt(int at) {
         byte[] bytes = head.byteArray();
         if (at + JournalLayout.MAX_RECORD_LENGTH > bytes.length) {
@@ -119,7 +119,7 @@ final class ChunkWriter {
         }
     }
 
-    /** A chunk of one block that is longer than a value. */
+    /** Writes a chunk whose single block spans several values. */
     private void writePieces(OrderedStore.Write txn, DirectoryRecord record, long sequence, int length, int headLength)
             throws LogDbException {
         byte[] bytes = bytesOf(record.bytes);

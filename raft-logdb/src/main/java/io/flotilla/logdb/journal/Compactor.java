@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Compactor {
     /**
-     * How hard to work.
+     * Compaction settings.
      *
-     * @param spareBytes bytes not needed that are left alone: what the smallest store may waste
-     * @param budgetBytes survivors that one transaction moves when its own batch is small
+     * @param spareBytes garbage that is always tolerated, even in the smallest store
+     * @param budgetBytes the live bytes that a transaction with a small batch relocates
      */
     public record Effort(long spareBytes, int budgetBytes) {
         public static final Effort DEFAULT = new Effort(24 << 20, 128 * 1024);
     }
 
-    /** What looking at a chunk costs at least, in bytes of the budget. */
+    /** The minimum cost of processing a chunk, in bytes of the budget. */
     private static final int COST_OF_A_CHUNK = 1024;
 
     private final GroupIndex index;
@@ -46,7 +46,10 @@ public final class Compactor {
         this.reader = reader;
     }
 
-    /** True if more than a third of the living chunks' bytes, and the spare, are not needed. The dead go by themselves. */
+    /**
+     * Whether the garbage in partly live chunks exceeds half of the live bytes, plus the spare. Dead chunks are freed
+     * without compaction.
+     */
     boolean isDue() {
         return excessBytes() > 0;
     }
@@ -56,11 +59,11 @@ public final class Compactor {
     }
 
     /**
-     * Chooses the chunks that the next {@link #plan} empties, if it is time to.
+     * Chooses the chunks that the next {@link #plan} empties, if compaction is due.
      *
-     * @param batchBytes size of the batch that is saved along: the more comes in, the more is moved, but no more than there is
-     *     too much. Most chunks die by themselves a little later, and what is moved out of those is written for nothing.
-     * @return bytes that will be written for it
+     * @param batchBytes the size of the batch in the same transaction. The budget grows with it, but only up to the
+     *     excess garbage: most chunks soon die anyway, so relocating their blocks would be wasted
+     * @return the bytes that the relocation will write
      */
     long choose(long batchBytes) {
         chosen.clear();
@@ -79,7 +82,7 @@ public final class Compactor {
         return bytes;
     }
 
-    /** Adds the survivors of the chosen chunks to the plan, into chunks of their own. Reads only. */
+    /** Adds the live blocks of the chosen chunks to the plan, in separate chunks. Only reads the store. */
     void plan(OrderedStore.Read txn, WritePlan plan) throws LogDbException {
         plan.cut();
         for (int i = 0; i < chosen.size(); i++) {
@@ -93,7 +96,7 @@ public final class Compactor {
         return movedSummaries;
     }
 
-    /** Forgets the plan, whether it was carried out or not. */
+    /** Resets the state, whether the plan was committed or not. */
     void clear() {
         for (int i = 0; i < movedSummaries.size(); i++) {
             movedSummaries.get(i).summaryMoves = false;
@@ -155,7 +158,7 @@ public final class Compactor {
         plan.addRelocation(moved);
     }
 
-    /** A place for {@code length} bytes that stays as it is until {@link #clear}. */
+    /** Allocates {@code length} bytes of scratch space, valid until {@link #clear}. */
     private int makeRoom(int length) {
         if (scratchUsed + length > scratch.capacity()) {
             scratch.wrap(new byte[Math.max(effort.budgetBytes() * 2, length)]);

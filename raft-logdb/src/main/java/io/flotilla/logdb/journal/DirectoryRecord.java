@@ -18,7 +18,7 @@ final class DirectoryRecord {
     long replicaId;
     long groupUid;
 
-    /** Sequence of the chunk in which this was first said; kept when a block moves. Orders everything a replica ever wrote. */
+    /** The sequence of the chunk that first held this record, kept on relocation. It orders all writes of a replica. */
     long origin;
 
     long writeId;
@@ -42,7 +42,7 @@ final class DirectoryRecord {
     /** Length of the block; 0 without a block. */
     int length;
 
-    /** Whose record it is, while it is planned. */
+    /** The record's replica, while the record is in a write plan. */
     @Nullable
     ReplicaLog log;
 
@@ -51,7 +51,7 @@ final class DirectoryRecord {
 
     int bytesOffset;
 
-    /** Where a block that moves is now: its chunk, and its offset there. */
+    /** For a relocation, the block's current chunk and offset. */
     long fromSequence;
 
     int fromOffset;
@@ -59,7 +59,7 @@ final class DirectoryRecord {
     /** Sequence of the chunk that the record is in. */
     long sequence;
 
-    /** Whose record it is; it must be planned. */
+    /** The record's replica. The record must be in a write plan. */
     ReplicaLog log() {
         ReplicaLog owner = log;
         if (owner == null) {
@@ -89,7 +89,7 @@ final class DirectoryRecord {
         bytes = null;
     }
 
-    /** Lets go of everything that belongs to others. */
+    /** Drops the references to the replica and the block. */
     void release() {
         log = null;
         bytes = null;
@@ -125,7 +125,10 @@ final class DirectoryRecord {
         return next;
     }
 
-    /** Reads a record of the chunk at {@code chunkSequence}; false if it is not one. Where its block is, only the chunk knows. */
+    /**
+     * Decodes a record of the chunk at {@code chunkSequence}. Returns false if it is malformed. The caller sets the
+     * block's offset.
+     */
     boolean decode(Varint.Reader from, long chunkSequence) {
         sequence = chunkSequence;
         type = from.oneByte();

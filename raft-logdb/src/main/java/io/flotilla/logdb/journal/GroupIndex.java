@@ -23,7 +23,7 @@ final class GroupIndex {
     /** The first replica of each group; the others follow as siblings. */
     private final Long2ObjectHashMap<ReplicaLog> byGroup = new Long2ObjectHashMap<>();
 
-    /** Replicas known here that do not exist. */
+    /** The number of indexed replicas that are removed or not yet written. */
     private int notAlive;
 
     /** The replica, or null. The writer's thread. */
@@ -36,7 +36,7 @@ final class GroupIndex {
         return log;
     }
 
-    /** The replica, known from now on. The writer's thread. */
+    /** Finds or adds the replica. The writer's thread. */
     ReplicaLog obtain(ReplicaKey key) {
         ReplicaLog log = find(key.groupId(), key.replicaId());
         if (log == null) {
@@ -50,7 +50,7 @@ final class GroupIndex {
         return log;
     }
 
-    /** Forgets a replica that is dead and that no chunk mentions. The writer's thread. */
+    /** Drops a removed replica to which no chunk refers. The writer's thread. */
     void drop(ReplicaLog dropped) {
         notAlive--;
         synchronized (lock) {
@@ -72,7 +72,7 @@ final class GroupIndex {
         }
     }
 
-    /** Says whether the replica exists. The writer's thread. */
+    /** Sets whether the replica exists. The writer's thread. */
     void setAlive(ReplicaLog log, boolean alive) {
         if (log.alive != alive) {
             log.alive = alive;
@@ -80,7 +80,7 @@ final class GroupIndex {
         }
     }
 
-    /** True if a replica is known that does not exist: any longer, or before the batch that is being saved. The writer's thread. */
+    /** Whether any indexed replica is removed, or is first written by the current batch. The writer's thread. */
     boolean hasTombstones() {
         return notAlive > 0;
     }
@@ -97,9 +97,10 @@ final class GroupIndex {
     }
 
     /**
-     * Makes what a committed plan did visible: each replica with its newest record, while both are still in the processor's cache. The writer's thread.
+     * Publishes a committed plan. Each replica is updated along with its newest record, while both are in the CPU
+     * cache. The writer's thread.
      *
-     * @param written the chunks that the plan has become
+     * @param written the plan's chunks
      */
     void publish(WritePlan plan, List<Chunk> written, ChunkTable chunks) {
         synchronized (lock) {
@@ -135,9 +136,9 @@ final class GroupIndex {
     }
 
     /**
-     * Tells where the blocks for a read are and begins the view in which they are there.
+     * Locates the blocks of a read, and begins a read transaction that contains them.
      *
-     * @return the view, to be closed by the caller; null if {@code low} is not in the log
+     * @return the transaction, which the caller closes; null if {@code low} is not in the log
      */
     OrderedStore.@Nullable Read locate(ReadRange range, OrderedStore store) throws LogDbException {
         synchronized (lock) {
@@ -149,7 +150,7 @@ final class GroupIndex {
         }
     }
 
-    /** What the last commit has left of a replica; null for nothing. */
+    /** A replica's state as of the last commit; null if it has none. */
     @Nullable
     RecoveredLog recover(ReplicaKey key) {
         synchronized (lock) {
@@ -169,7 +170,7 @@ final class GroupIndex {
                 log.forget();
             }
             default -> {
-                // the base is taken over with the terms
+                // the new base is published with the terms
             }
         }
     }
@@ -248,7 +249,7 @@ final class GroupIndex {
         chunks.addLive(chunks.get(log.sequence(block)), -(log.length(block) + JournalLayout.RECORD_ROOM));
     }
 
-    /** What the batch makes of a replica that it touches. The writer's thread. */
+    /** The staged state of a replica that the batch touches. The writer's thread. */
     static StagedLog staged(ReplicaLog log) {
         StagedLog staged = log.staged;
         if (staged == null) {

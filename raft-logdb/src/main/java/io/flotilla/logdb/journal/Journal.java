@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * {@link #save}; any thread may call {@link #read}.
  */
 final class Journal {
-    /** Chunks that one transaction frees at most, and one more for so many bytes that it writes: bounds what it touches. */
+    /**
+     * A transaction frees at most this many chunks, plus one per BYTES_PER_FREED_CHUNK written. That bounds the pages
+     * it touches.
+     */
     private static final int MAX_FREED_CHUNKS = 64;
 
     private static final int BYTES_PER_FREED_CHUNK = 16 * 1024;
@@ -36,10 +39,10 @@ final class Journal {
     /** Bytes that one transaction frees at most: LMDB writes a number for every page that is freed. */
     private static final int MAX_FREED_BYTES = 8 << 20;
 
-    /** And so many times the bytes that it writes: what dies faster than it is freed would make the store grow without end. */
+    /** Plus this multiple of the bytes written, so that freeing keeps up and the store does not grow without bound. */
     private static final int FREED_PER_WRITTEN = 3;
 
-    /** Room that a transaction needs beside its blocks: pages of the tree, states. */
+    /** A transaction's overhead beyond its blocks: tree pages and replica states. */
     private static final int TRANSACTION_BYTES = 64 * 1024;
 
     private static final int MAX_IDLE_READERS = 16;
@@ -52,7 +55,7 @@ final class Journal {
     private final ChunkWriter writer;
     private final Compactor compactor;
 
-    /** Readers between their reads; what finds no place is left to the collector. */
+    /** A pool of idle readers. Those that do not fit are garbage collected. */
     private final ManyToManyConcurrentArrayQueue<ChunkReader> idleReaders =
             new ManyToManyConcurrentArrayQueue<>(MAX_IDLE_READERS);
 
@@ -68,15 +71,15 @@ final class Journal {
     private long nextSequence;
     private long commitCount;
 
-    /** Of the last commit, as the header says. */
+    /** The number of the last commit, as stored in the header. */
     private long commitNumber;
 
-    /** What readers of figures see of the above. */
+    /** Published for statistics. */
     private volatile long commits;
 
     private volatile long liveBytes;
 
-    /** Opens the journal in {@code store}, making it when the store is empty. */
+    /** Opens the journal in {@code store}, or creates it if the store is empty. */
     Journal(OrderedStore store, Compactor.Effort effort) throws LogDbException {
         this.store = store;
         writer = new ChunkWriter(store, key);
@@ -120,7 +123,7 @@ final class Journal {
     /**
      * As {@code LogDb.save}.
      *
-     * @throws IllegalArgumentException the batch breaks a rule of logs; nothing of it was written
+     * @throws IllegalArgumentException if the batch violates a log invariant; nothing was written
      */
     void save(WriteBatch batch) throws LogDbException {
         if (batch.isEmpty()) {
@@ -150,7 +153,7 @@ final class Journal {
         }
     }
 
-    /** As {@code LogDb.recover}. What is known of a log here was published by its commits alone. */
+    /** As {@code LogDb.recover}. The index holds only committed state, so it matches what recovery would find. */
     StoredReplica recover(ReplicaKey replica, List<String> recordKeys) throws LogDbException {
         try (OrderedStore.Read txn = store.beginRead()) {
             return new StoredReplica(
@@ -163,7 +166,7 @@ final class Journal {
         return commits;
     }
 
-    /** Bytes of blocks that are needed, with their records, as of the last commit. */
+    /** The bytes of live blocks and their records, as of the last commit. */
     long liveBytes() {
         return liveBytes;
     }
@@ -173,7 +176,7 @@ final class Journal {
         return chunks.roomBytes();
     }
 
-    /** When the disk is full: frees what can be freed without a batch. Whether that succeeds shows when the batch is tried again. */
+    /** On a full disk, commits an empty batch to free space. The caller's retry shows whether that was enough. */
     private void makeSpace() throws LogDbException {
         if (chunks.firstDead() == null && !compactor.isDue()) {
             return;
@@ -181,7 +184,7 @@ final class Journal {
         try {
             commit(new WriteBatch());
         } catch (StoreFullException e) {
-            // not even the reserve is left: the caller hears of its own failure
+            // even the reserve is used up; the caller rethrows its own failure
         }
     }
 
@@ -226,8 +229,8 @@ final class Journal {
     }
 
     /**
-     * Begins a transaction for the batch and for what is moved along with it. Where there is no room for both, as little is moved as by a
-     * transaction that makes space, which the reserve is for.
+     * Begins a transaction for the batch and its relocations. If both do not fit, only the minimum is relocated, which
+     * the reserve covers.
      */
     private OrderedStore.Write begin() throws LogDbException {
         boolean makesSpace = plan.blockBytes() == 0;
@@ -243,7 +246,7 @@ final class Journal {
         return store.beginWrite(bytes, makesSpace);
     }
 
-    /** Deletes chunks to which nothing that is published leads. */
+    /** Deletes dead chunks, to which no published location refers. */
     private void free(OrderedStore.Write txn) throws LogDbException {
         long written = plan.blockBytes();
         long maxChunks = MAX_FREED_CHUNKS + written / BYTES_PER_FREED_CHUNK;
@@ -271,9 +274,9 @@ final class Journal {
         }
     }
 
-    /** Counts which replicas the chunk mentions: a removal is remembered until the last mention of what it removed is freed. */
+    /** Counts the chunk's records per replica. A tombstone is kept until the replica's last record is freed. */
     private void noteMentions(Chunk chunk) {
-        for (ReplicaLog log : chunk.mentions) {
+        for (ReplicaLog log : chunk.owners) {
             if (log.freedMentions == 0) {
                 freedMentions.add(log);
             }
@@ -340,7 +343,7 @@ final class Journal {
         for (int i = 0; i < freed.size(); i++) {
             Chunk chunk = freed.get(i);
             chunks.remove(chunk);
-            for (ReplicaLog log : chunk.mentions) {
+            for (ReplicaLog log : chunk.owners) {
                 log.mentions--;
             }
         }
@@ -402,7 +405,7 @@ final class Journal {
         return new StoreHeader(0, 0, 0);
     }
 
-    /** A scratch for keys: direct memory, as LMDB needs it. */
+    /** A scratch buffer for keys, in direct memory as LMDB requires. */
     private static UnsafeBuffer newKey() {
         return new UnsafeBuffer(ByteBuffer.allocateDirect(JournalLayout.MAX_KEY_LENGTH + 1));
     }

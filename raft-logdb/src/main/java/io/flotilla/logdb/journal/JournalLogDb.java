@@ -24,16 +24,16 @@ public final class JournalLogDb implements LogDb {
     private final OrderedStore store;
     private final Journal journal;
 
-    /** Runs after closing; gives back what the directory holds. */
+    /** Runs after closing, to release the directory lock. */
     private final Runnable onClose;
 
-    /** Held by a save and by the closing: LMDB ends the process when its environment is closed beside a commit. */
+    /** Held by save and close, because closing LMDB's environment during a commit crashes the process. */
     private final Object writing = new Object();
 
     /** Why every call is refused; null while the store is usable. */
     private volatile @Nullable LogDbException refusal;
 
-    /** Opens the journal in {@code store}, which belongs to it from now on. */
+    /** Opens the journal in {@code store}, and takes ownership of the store. */
     public JournalLogDb(OrderedStore store, Compactor.Effort effort, Runnable onClose) throws LogDbException {
         this.store = store;
         this.onClose = onClose;

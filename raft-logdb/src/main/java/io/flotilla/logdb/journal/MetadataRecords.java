@@ -47,7 +47,7 @@ final class MetadataRecords {
         }
     }
 
-    /** Those of {@code names} that are there, by name. */
+    /** Returns the records among {@code names} that exist. */
     static SortedMap<String, byte[]> read(
             OrderedStore.Read txn, MutableDirectBuffer key, List<String> names, String storeName)
             throws LogDbException {
@@ -61,7 +61,11 @@ final class MetadataRecords {
         return found;
     }
 
-    /** The bytes that a value holds. @throws LogDbException if they are not those that were stored under this name */
+    /**
+     * Returns a value's content.
+     *
+     * @throws LogDbException if the checksum over name and content does not match
+     */
     static byte[] content(byte[] name, DirectBuffer value, String storeName) throws LogDbException {
         String what = "record " + new String(name, StandardCharsets.UTF_8);
         if (value.capacity() < JournalLayout.SMALL_CONTENT) {

@@ -32,7 +32,7 @@ final class ReadRange {
         this.maxBytes = maxBytes;
     }
 
-    /** Notes the places of the blocks; false if {@code low} is not in the log. */
+    /** Collects the block locations. Returns false if {@code low} is not in the log. */
     boolean collect(ReplicaLog log) {
         groupUid = log.groupUid;
         int block = low < high ? log.blockOf(low) : -1;

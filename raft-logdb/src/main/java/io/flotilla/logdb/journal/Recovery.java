@@ -27,7 +27,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * and compacted entries therefore cannot reappear, even if their chunk still exists.
  */
 final class Recovery {
-    /** A block that was found, not yet known to be needed. */
+    /** A stored block, which may or may not be live. */
     private static final class Found {
         private final long origin;
         private final long first;
@@ -48,7 +48,7 @@ final class Recovery {
         }
     }
 
-    /** Older first; a block and its moved copy side by side, the copy behind. */
+    /** Oldest first. A relocated copy comes directly after its original. */
     private static final Comparator<Found> BY_ORIGIN = Comparator.<Found>comparingLong(found -> found.origin)
             .thenComparingLong(found -> found.first)
             .thenComparingLong(found -> found.sequence);
@@ -71,10 +71,10 @@ final class Recovery {
     private final DirectoryRecord record = new DirectoryRecord();
     private long nextSequence = 1;
 
-    /** Sequence of the value met last. */
+    /** The sequence of the last value visited. */
     private long lastChunkSequence;
 
-    /** Values of the chunk met last that are still to come. */
+    /** The continuation values that the last chunk still needs. */
     private int continuations;
 
     Recovery(OrderedStore store, GroupIndex index, ChunkTable chunks, UnsafeBuffer key) {
@@ -85,7 +85,7 @@ final class Recovery {
         reader = new ChunkReader(store.name(), key);
     }
 
-    /** Reads the whole store, whose values must come to {@code expectedSum}. */
+    /** Scans the whole store, whose checksum must equal {@code expectedSum}. */
     void run(long expectedSum) throws LogDbException {
         try (OrderedStore.Read txn = store.beginRead()) {
             key.putByte(0, JournalLayout.STATE_KEY);
@@ -99,7 +99,7 @@ final class Recovery {
         for (ReplicaLog log : logs) {
             assemble(log);
         }
-        // LMDB's pages have no checksums: one that is damaged, or older than the others, can hide half of a store.
+        // LMDB's pages have no checksums, so a damaged or stale page can hide half of a store.
         if (sum.value() != expectedSum) {
             throw corrupt(
                     "the store checksum",
@@ -109,12 +109,12 @@ final class Recovery {
         chunks.settle();
     }
 
-    /** The first sequence that was never used by anything that is still there. */
+    /** The first sequence above all those in the store. */
     long nextSequence() {
         return nextSequence;
     }
 
-    /** The small records. */
+    /** The metadata records. */
     SortedMap<String, byte[]> records() {
         return records;
     }
@@ -181,11 +181,11 @@ final class Recovery {
         int values = reader.values();
         continuations = values - 1;
         seen(sequence);
-        ReplicaLog[] mentions = new ReplicaLog[reader.recordCount()];
+        ReplicaLog[] owners = new ReplicaLog[reader.recordCount()];
         for (int i = 0; reader.next(record); i++) {
-            mentions[i] = accept(sequence);
+            owners[i] = accept(sequence);
         }
-        Chunk chunk = new Chunk(sequence, values, ChunkWriter.roomOf(store, reader.length(), values), mentions);
+        Chunk chunk = new Chunk(sequence, values, ChunkWriter.roomOf(store, reader.length(), values), owners);
         chunks.add(chunk);
     }
 
@@ -206,7 +206,10 @@ final class Recovery {
         return log;
     }
 
-    /** Takes the record over if nothing newer is known. What is under the replica's own key is newer than a record of the same origin. */
+    /**
+     * Adopts the record's summary unless a newer one is known. At equal origins, the one under the replica's own key
+     * wins.
+     */
     private void summary(ReplicaLog log, long sequence) {
         StateRecord known = summaries.get(log);
         if (known != null

@@ -20,7 +20,7 @@ final class ReplicaLog {
 
     final ReplicaKey key;
 
-    /** The parts of {@link #key}, to be had without a look at it. */
+    /** Copies of the fields of {@link #key}, to avoid a dereference. */
     final long groupId;
 
     final long replicaId;
@@ -45,20 +45,23 @@ final class ReplicaLog {
     /** Origin of the newest record. */
     long summaryOrigin;
 
-    /** Records of this replica in the chunks of the store, needed or not. */
+    /** The number of this replica's records in stored chunks, live or not. */
     int mentions;
 
-    /** What a batch being planned makes of this replica; kept between batches. */
+    /** The replica's state after the batch that is being planned; null between batches. */
     @Nullable
     StagedLog staged;
 
-    /** True while a transaction in preparation writes the newest record under the replica's own key. */
+    /** Whether the current transaction moves the log summary to the replica's own key. */
     boolean summaryMoves;
 
-    /** Records in chunks that a transaction in preparation frees. */
+    /** The number of this replica's records in the chunks that the current transaction frees. */
     int freedMentions;
 
-    /** Of each block: first index, sequence of its chunk, offset there and length. Side by side: the writer meets thousands of logs a batch. */
+    /**
+     * For each block: first index, chunk sequence, offset and length. They are packed for locality, because a batch
+     * can touch thousands of logs.
+     */
     private long[] blocks = NONE;
 
     private int head;
@@ -116,14 +119,14 @@ final class ReplicaLog {
         return floor(index) - head;
     }
 
-    /** The block that begins at {@code first} and is stored at this place; -1 if there is none (any longer). */
+    /** The block that begins at {@code first} and is stored at this location; -1 if no live block does. */
     int blockAt(long first, long sequence, int offset) {
         int i = floor(first) - head;
         boolean same = i >= 0 && first(i) == first && sequence(i) == sequence && offset(i) == offset;
         return same ? i : -1;
     }
 
-    /** Adds a block behind all others. */
+    /** Appends a block. */
     void add(long first, long sequence, int offset, int length) {
         if (tail * STRIDE == blocks.length) {
             makeRoom();
@@ -135,7 +138,7 @@ final class ReplicaLog {
         blocks[at + PLACE] = (long) offset << Integer.SIZE | length;
     }
 
-    /** Says where block {@code i} is now. */
+    /** Updates the location of block {@code i}. */
     void move(int i, long sequence, int offset) {
         int at = (head + i) * STRIDE;
         blocks[at + SEQUENCE] = sequence;
@@ -155,7 +158,7 @@ final class ReplicaLog {
         }
     }
 
-    /** Everything as before the first write, but for what chunks still mention. */
+    /** Resets the Raft state to that of a new replica. The count of stored records stays. */
     void forget() {
         terms = new TermRuns(0, 0);
         groupUid = 0;

@@ -25,10 +25,10 @@ final class StagedLog {
 
     boolean alive;
 
-    /** True if everything from before the batch is gone. */
+    /** Whether this batch has removed the replica's earlier state. */
     boolean removed;
 
-    /** True from a removal, or a new beginning of the log, to the first block after it. */
+    /** True from a removal or a log reset until the next block. */
     boolean emptiedHere;
 
     /** True if term and vote have to be written. */
@@ -44,11 +44,14 @@ final class StagedLog {
     long last;
     long lastTerm;
 
-    /** The terms after the batch; null while the published ones, the blocks that follow them and {@link #base} say it all. */
+    /**
+     * The terms after the batch. Null while they follow from the published terms, the appended blocks and {@link
+     * #base}.
+     */
     @Nullable
     TermRuns terms;
 
-    /** Begins with what is published. */
+    /** Starts from the published state. */
     void begin(ReplicaLog log) {
         chunk = -1;
         newest = -1;
@@ -70,7 +73,7 @@ final class StagedLog {
         terms = null;
     }
 
-    /** Everything is gone. */
+    /** Removes the replica. */
     void remove() {
         alive = false;
         removed = true;
@@ -88,7 +91,7 @@ final class StagedLog {
         terms = new TermRuns(0, 0);
     }
 
-    /** Takes over all of a write but where the log begins, its blocks and its compaction. */
+    /** Validates and applies a write, except for its log start, blocks and compaction. */
     void accept(LogWrite write) {
         if (write.writeId() <= writeId) {
             throw new IllegalArgumentException(
@@ -113,7 +116,7 @@ final class StagedLog {
         }
     }
 
-    /** The entries are gone, and the log begins behind another. */
+    /** Discards all entries, and restarts the log after {@code start}. */
     void beginBehind(LogStart start) {
         emptiedHere = true;
         base = start.index();
@@ -123,7 +126,7 @@ final class StagedLog {
         terms = new TermRuns(base, baseTerm);
     }
 
-    /** True if the block goes on where the log ends, with a term that may follow. */
+    /** Whether the block directly follows the last entry, with a term that is not lower. */
     boolean extendsLog(EntryBlock block) {
         return block.firstIndex() == last + 1 && block.term() >= lastTerm;
     }
@@ -138,7 +141,7 @@ final class StagedLog {
         lastTerm = block.term();
     }
 
-    /** Entries up to and including {@code index}, which has {@code term}, are forgotten. */
+    /** Compacts the entries up to and including {@code index}, whose term is {@code term}. */
     void compactTo(long index, long term) {
         base = index;
         baseTerm = term;

@@ -24,7 +24,7 @@ final class StateRecord {
     long baseTerm;
     long last;
 
-    /** Takes over what is published of a replica. */
+    /** Copies a replica's published state. */
     void take(ReplicaLog log) {
         owner(log);
         removed = !log.alive;
@@ -39,7 +39,7 @@ final class StateRecord {
         last = log.terms.lastIndex();
     }
 
-    /** Takes over what a batch makes of a replica. */
+    /** Copies a replica's state after the current batch. */
     void take(ReplicaLog log, StagedLog staged) {
         owner(log);
         removed = false;
@@ -73,7 +73,7 @@ final class StateRecord {
         return crc;
     }
 
-    /** Reads the state of a replica and says what is wrong with it; empty when all is well. */
+    /** Decodes a replica's state. Returns the problem, or an empty string if it is valid. */
     String decode(DirectBuffer from, long ofGroup, long ofReplica) {
         groupId = ofGroup;
         replicaId = ofReplica;
@@ -101,7 +101,7 @@ final class StateRecord {
         return "";
     }
 
-    /** The checksum of a state under the key of this replica: one that stands under another's key is noticed. */
+    /** The checksum includes the key, to detect a state that is stored under another replica's key. */
     static int crc(byte[] state, long groupId, long replicaId) {
         byte[] key = new byte[JournalLayout.STATE_KEY_LENGTH];
         JournalLayout.stateKey(new UnsafeBuffer(key), groupId, replicaId);

@@ -11,10 +11,10 @@ import org.agrona.DirectBuffer;
  * their own checksums cannot. Owned by the writer thread.
  */
 final class StoreChecksum {
-    /** Of what is committed. */
+    /** The sum as of the last commit. */
     private long committed;
 
-    /** With what the transaction in preparation has changed so far. */
+    /** The sum including the current transaction's changes. */
     private long next;
 
     StoreChecksum(long committed) {
@@ -22,32 +22,32 @@ final class StoreChecksum {
         next = committed;
     }
 
-    /** Forgets what was changed and not committed. */
+    /** Discards uncommitted changes. */
     void begin() {
         next = committed;
     }
 
-    /** What was changed is committed. */
     void commit() {
         committed = next;
     }
 
-    /** What the header has to say. */
+    /** The sum to store in the header. */
     long value() {
         return next;
     }
 
-    /** A value is new. {@code number} tells it from all others of its kind: the sequence of a chunk, the checksum of anything else. */
+    /**
+     * Adds a value. {@code number} identifies it within its kind: a chunk's sequence, or any other value's checksum.
+     */
     void add(byte kind, long number) {
         next += mix(kind, number);
     }
 
-    /** A value goes. */
     void remove(byte kind, long number) {
         next -= mix(kind, number);
     }
 
-    /** The value of {@code key}, if there is one, goes or is replaced; its checksum stands at {@code crcOffset}. */
+    /** Removes the current value of {@code key}, if any. Its checksum is at {@code crcOffset}. */
     void removeValue(OrderedStore.Read txn, DirectBuffer key, int keyLength, int crcOffset) throws LogDbException {
         DirectBuffer old = txn.get(key, keyLength);
         if (old != null) {
@@ -55,7 +55,7 @@ final class StoreChecksum {
         }
     }
 
-    /** So that two changes do not cancel each other out: the first number of SplitMix64 (Steele, Lea, Flood) for this seed. */
+    /** Hashes with the first output of SplitMix64 (Steele, Lea, Flood), so that two changes do not cancel out. */
     private static long mix(byte kind, long number) {
         long z = ((long) kind << 56 ^ number) + 0x9E3779B97F4A7C15L;
         z = (z ^ z >>> 30) * 0xBF58476D1CE4E5B9L;

@@ -29,11 +29,11 @@ final class WritePlan {
 
     private int recordCount;
 
-    /** Touched replicas that a record speaks of. */
+    /** The number of touched replicas that have a record in this plan. */
     private int replicasWithRecords;
 
     private boolean changesStates;
-    /** The most that the open chunk may come to. */
+    /** An upper bound on the size of the open chunk. */
     private int openChunkBytes;
 
     private long blockBytes;
@@ -43,9 +43,9 @@ final class WritePlan {
     }
 
     /**
-     * Takes in a batch.
+     * Adds a batch.
      *
-     * @throws IllegalArgumentException if a write breaks a rule of logs; the caller clears the plan
+     * @throws IllegalArgumentException if a write violates a log invariant; the caller clears the plan
      */
     void add(WriteBatch batch) {
         List<ReplicaKey> removals = batch.removals();
@@ -67,7 +67,7 @@ final class WritePlan {
         place(record, false);
     }
 
-    /** Takes relocations back, from record {@code count} on. */
+    /** Discards the relocations from record {@code count} on. */
     void truncateTo(int count) {
         for (int i = count; i < recordCount; i++) {
             records.get(i).release();
@@ -84,7 +84,7 @@ final class WritePlan {
         }
     }
 
-    /** Ends the chunk that is being filled: what follows goes into the next. */
+    /** Closes the open chunk. Later records go into a new one. */
     void cut() {
         if (openChunkBytes > 0) {
             chunkEnds.addInt(recordCount);
@@ -118,7 +118,7 @@ final class WritePlan {
         return touched.get(i);
     }
 
-    /** True if a replica is touched of which no record speaks: its state alone changes, or nothing. */
+    /** Whether a touched replica has no record, because at most its state changes. */
     boolean hasStateOnlyChanges() {
         return replicasWithRecords < touched.size();
     }
@@ -133,7 +133,7 @@ final class WritePlan {
         return blockBytes;
     }
 
-    /** Empties the plan; replicas that it knew and that came to nothing are forgotten. */
+    /** Empties the plan, and drops touched replicas that do not exist and have no stored records. */
     void clear() {
         for (int i = 0; i < recordCount; i++) {
             records.get(i).release();

@@ -7,22 +7,22 @@ import org.agrona.MutableDirectBuffer;
 
 /**
  * The byte layout of format version 4; see {@code FORMAT.md}. Numbers are little endian in values and big endian in
- * keys, so that keys sort numerically. A "small record" is a metadata record.
+ * keys, so that keys sort numerically.
  *
  * <pre>
  * keys                                            values
  *   01                                              header of the store
  *   02 groupId(8) replicaId(8)                      state of a replica: term, vote and a log summary
- *   03 name in UTF-8                                small record
+ *   03 name in UTF-8                                metadata record
  *   10 sequence(7)                                  chunk, or continuation of one
  *
- * header                     state                          small record
+ * header                     state                          metadata record
  *   0  i64 magic               0  u8  version (3)             0  i32 CRC32C of key and content
  *   8  i32 version (3 or 4)    1  u8  flags (1 = removed)     4      content
  *  12  i32 CRC32C of [0,24)    2      zero
  *  16  i64 sum of all values   4  i32 CRC32C of the key and the rest
  *     version 4 only:          8  i64 groupUid
- *  24  i64 id of commit files 16  i64 term
+ *  24  i64 id of WAL files    16  i64 term
  *  32  i64 number of commit   24  i64 vote
  *  40  i32 CRC32C of [0,40)   32  i64 commit hint
  *                             40  i64 origin
@@ -38,7 +38,7 @@ import org.agrona.MutableDirectBuffer;
  *   8  i64 sequence                            16      bytes
  *  16  i32 record count
  *  20  i32 length of the chunk
- *  24  i32 values that carry it
+ *  24  i32 number of values
  *  28  i32 CRC32C of [0,28) and [32, end of the records)
  *  32  i32 length of all records
  *  36      records, then their blocks in the same order
@@ -47,7 +47,7 @@ import org.agrona.MutableDirectBuffer;
  *   u8  type
  *   z   groupId
  *   v   replicaId
- *   but for RELOCATE                    for RELOCATE
+ *   all but RELOCATE                    for RELOCATE
  *     i64 groupUid                        v   sequence of this chunk - origin
  *     v   writeId                         v   last index
  *     v   last index
@@ -64,10 +64,10 @@ public final class JournalLayout {
     public static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
     public static final int VERSION = 4;
 
-    /** Of a store that has no commit files. */
+    /** The version of a store without a WAL. */
     static final int VERSION_WITHOUT_FILES = 3;
 
-    /** What chunks and states say: the version that made them what they are. */
+    /** The version in chunks and states: the last one that changed their layout. */
     public static final int VALUE_VERSION = 3;
 
     public static final byte HEADER_KEY = 0x01;
@@ -85,7 +85,7 @@ public final class JournalLayout {
     public static final int HEADER_VERSION = 8;
     public static final int HEADER_CRC = 12;
     public static final int HEADER_SUM = 16;
-    /** Of a header without commit files; the later fields stand behind it. */
+    /** The length of a header without a WAL. The WAL's fields follow it. */
     public static final int HEADER_LENGTH = 24;
 
     static final int HEADER_FILE_ID = 24;
@@ -93,7 +93,7 @@ public final class JournalLayout {
     static final int HEADER_FILES_CRC = 40;
     static final int HEADER_WITH_FILES_LENGTH = 44;
 
-    /** Of the header that every version has: what tells one from another. */
+    /** The length of the header prefix that all versions share, which identifies the version. */
     static final int HEADER_MIN_LENGTH = 16;
 
     public static final int STATE_FLAGS = 1;
@@ -132,24 +132,24 @@ public final class JournalLayout {
 
     static final int RECORD_UID_LENGTH = 8;
 
-    /** A record is never shorter. */
+    /** The minimum length of a record. */
     public static final int MIN_RECORD_LENGTH = 8;
 
-    /** A record is never longer: a type, a groupUid, ten other numbers. */
+    /** The maximum length of a record: a type, a groupUid and ten varints. */
     public static final int MAX_RECORD_LENGTH = 1 + RECORD_UID_LENGTH + 10 * Varint.MAX_LENGTH;
 
-    /** With this many bytes the record of a needed block is counted as needed too: about what one takes. */
+    /** The estimated size of a record, which counts as live along with its block. */
     public static final int RECORD_ROOM = 24;
 
     /** A block, replacing everything of the replica from its first index on. */
     public static final byte APPEND = 1;
-    /** A block that was moved; tells where it is now and nothing else. */
+    /** A relocated block. It gives only the new location. */
     public static final byte RELOCATE = 2;
     /** The log is empty after the base. */
     public static final byte RESET = 3;
-    /** The log begins after the base, where it began earlier before. */
+    /** The log's prefix up to the base was compacted. */
     public static final byte COMPACT_PREFIX = 4;
-    /** Nothing of the replica that is older than this record exists. */
+    /** A tombstone: all older records of the replica are void. */
     public static final byte REMOVE = 5;
 
     private JournalLayout() {}
@@ -171,7 +171,7 @@ public final class JournalLayout {
         key.putLong(9, replicaId, ByteOrder.BIG_ENDIAN);
     }
 
-    /** Writes the key of a small record and returns its length. */
+    /** Writes the key of a metadata record and returns its length. */
     public static int smallKey(MutableDirectBuffer key, String name) {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         if (bytes.length >= MAX_KEY_LENGTH) {
@@ -190,7 +190,7 @@ public final class JournalLayout {
         return (int) crc.getValue();
     }
 
-    /** The same, behind what {@code crc} has seen already. */
+    /** The same, added to an existing {@code crc}. */
     public static void crcAround(CRC32C crc, byte[] bytes, int skip, int end) {
         crc.update(bytes, 0, skip);
         crc.update(bytes, skip + Integer.BYTES, end - skip - Integer.BYTES);

@@ -37,62 +37,66 @@ public interface OrderedStore extends AutoCloseable {
         void close();
     }
 
-    /** Changes that become durable together in {@link #commit}, or not at all. Closing without it takes them back. */
+    /**
+     * A write transaction. Its changes become durable atomically in {@link #commit}. Closing it without a commit
+     * aborts it.
+     */
     interface Write extends Read {
-        /** Room for a new or replaced value, to be filled before the next call. */
+        /** Puts a value, and returns its buffer, which must be filled before the next call. */
         MutableDirectBuffer put(DirectBuffer key, int keyLength, int length) throws LogDbException;
 
-        /** As {@link #put} for a key beyond every key that is there. */
+        /** As {@link #put}, for a key above all existing keys. */
         MutableDirectBuffer append(DirectBuffer key, int keyLength, int length) throws LogDbException;
 
         /** Removes a key, if it is there. */
         void delete(DirectBuffer key, int keyLength) throws LogDbException;
 
-        /** Returns when everything is durable. The transaction is over, however this ends. */
+        /** Returns when the changes are durable. The transaction ends even if this throws. */
         void commit() throws LogDbException;
     }
 
-    /** What messages call the place of the data. */
+    /** The store's name for error messages. */
     String name();
 
-    /** Begins a view. */
+    /** Begins a read transaction. */
     Read beginRead() throws LogDbException;
 
     /**
-     * Begins changes.
+     * Begins a write transaction.
      *
-     * @param bytes about as much as will be put
-     * @param makesSpace true if nothing but space for others comes of it: such a transaction may use the reserve of a full disk
+     * @param bytes an estimate of the bytes that will be put
+     * @param makesSpace whether the transaction may use the reserve of a full disk, as one that frees space may
      * @throws io.flotilla.spi.StoreFullException here or from any method of the transaction: nothing was changed
      * @throws LogDbException with FENCED, here or from any method: the state on disk is unknown
      */
     Write beginWrite(long bytes, boolean makesSpace) throws LogDbException;
 
     /**
-     * Sees to it that transactions which make space find room for so many bytes in all later on, whatever becomes of the disk. By the thread that writes.
+     * Reserves space, so that later {@code makesSpace} transactions can write this many bytes in total even if the
+     * disk fills up. Called by the thread that writes.
      *
-     * @param grows true to take more of the disk for it at any price
-     * @return false if there is too little room
+     * @param grows true to extend the file even when that is expensive
+     * @return false if there is too little space
      */
     boolean reserve(long bytes, boolean grows) throws LogDbException;
 
-    /** Tells the commit files in front of this store from all others, for the header that the transaction in preparation writes; 0 if there are none. */
+    /** The id of this store's WAL files, for the header that the current transaction writes; 0 if there are none. */
     default long commitFileId() {
         return 0;
     }
 
-    /** Flushes that the store needed for so many commits: two each, of the data and of what makes them count. Any thread. */
+    /** The fsyncs that this many commits needed. By default two each, for the data and the meta page. Any thread. */
     default long flushes(long commits) {
         return 2 * commits;
     }
 
-    /** Bytes that a value takes on the disk with all that belongs to it alone. */
+    /** The size of a value on disk, including its key and overhead. */
     int room(int keyLength, int valueLength);
 
     /** Bytes that the store takes on the disk. */
     long fileBytes();
 
-    /** Ends all use; waits for views to end. */
+    /** Closes the store, after waiting for read transactions to end. */
     @Override
     void close();
 }

@@ -45,7 +45,7 @@ public record StoreHeader(long sum, long fileId, long commit) {
     /**
      * Reads and checks a header.
      *
-     * @throws LogDbException FOREIGN or CORRUPT, naming both sides
+     * @throws LogDbException FOREIGN or CORRUPT, with the expected and actual values
      */
     public static StoreHeader check(DirectBuffer value, String store) throws LogDbException {
         if (value.capacity() < JournalLayout.HEADER_MIN_LENGTH || value.getLong(0, LE) != JournalLayout.STORE_MAGIC) {
@@ -95,7 +95,7 @@ public record StoreHeader(long sum, long fileId, long commit) {
                 Reason.CORRUPT, store + ": the store's header is corrupt: expected " + expected + ", found " + found);
     }
 
-    /** Of what every version has: so an older release can tell that this one is newer. */
+    /** Covers only the fields that all versions share, so that an older release can recognize a newer store. */
     private static int crc(UnsafeBuffer bytes) {
         int end = Math.min(bytes.capacity(), JournalLayout.HEADER_LENGTH);
         return JournalLayout.crcAround(bytes.byteArray(), JournalLayout.HEADER_CRC, end);

@@ -22,7 +22,7 @@ public final class Varint {
         return next;
     }
 
-    /** Numbers near zero of either sign as small unsigned ones. */
+    /** Maps signed numbers near zero to small unsigned ones. */
     public static long zigzag(long value) {
         return value << 1 ^ value >> (Long.SIZE - 1);
     }
@@ -32,7 +32,7 @@ public final class Varint {
         return value >>> 1 ^ -(value & 1);
     }
 
-    /** Reads numbers one after the other, out of bytes that may hold anything. Used again; owned by one thread. */
+    /** Reads varints from untrusted bytes. Reused; owned by one thread. */
     public static final class Reader {
         private byte[] bytes = {};
         private int at;
@@ -47,7 +47,7 @@ public final class Varint {
             broken = false;
         }
 
-        /** True once something was asked for that is not there, or a number had more bits than a long. All that was read since is 0. */
+        /** Whether a read went past the end, or a number overflowed a long. All later reads return 0. */
         public boolean isBroken() {
             return broken;
         }

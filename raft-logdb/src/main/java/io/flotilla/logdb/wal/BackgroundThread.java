@@ -39,7 +39,7 @@ public final class BackgroundThread implements Background {
                 task = null;
             } catch (InterruptedException e) {
                 interrupted =
-                        true; // LMDB breaks when it is closed or written beside the task: nobody goes on before it ends
+                        true; // keep waiting: LMDB breaks if it is closed or written during the task
             } catch (ExecutionException e) {
                 throw new IllegalStateException("a background task failed: " + e.getCause(), e);
             }

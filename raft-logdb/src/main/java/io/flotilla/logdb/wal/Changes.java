@@ -16,19 +16,22 @@ import org.jspecify.annotations.Nullable;
  * the writer modifies them; any thread may call {@link #touches}, {@link #get} and {@link #seen}.
  */
 final class Changes {
-    /** Sees what becomes of a key: {@code value} null when it is deleted. */
+    /** Visits a changed key. {@code value} is null for a deletion. */
     interface Visitor {
         void visit(byte[] key, @Nullable DirectBuffer value) throws LogDbException;
     }
 
-    /** What becomes of a key. A value that is deleted stays for the views that began before: null if it was never here. */
+    /** A put or a deletion. A deletion keeps the previous value, if it was put here, for reads that began earlier. */
     private record Change(@Nullable UnsafeBuffer value, boolean deleted) {
         private int length() {
             return deleted || value == null ? 0 : value.capacity();
         }
     }
 
-    /** What the store behind writes for a deletion: numbers of the pages that it frees, at most as many as a value has. */
+    /**
+     * The estimated bytes that the backing store writes for a deletion: the numbers of at most one value's freed
+     * pages.
+     */
     private static final int BYTES_OF_A_DELETION = 64 * Long.BYTES;
 
     private final ConcurrentSkipListMap<byte[], Change> byKey = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
@@ -36,21 +39,21 @@ final class Changes {
     private long bytes;
     private int deletions;
 
-    /** The key in a scratch, as changes keep it. */
+    /** Copies a key out of a scratch buffer. */
     static byte[] copy(DirectBuffer key, int length) {
         byte[] bytes = new byte[length];
         key.getBytes(0, bytes);
         return bytes;
     }
 
-    /** Room for a new or replaced value. */
+    /** Puts a value, and returns its buffer for the caller to fill. */
     MutableDirectBuffer put(byte[] key, int length) {
         UnsafeBuffer value = new UnsafeBuffer(new byte[length]);
         set(key, new Change(value, false));
         return value;
     }
 
-    /** Takes over a value that does not change any more. */
+    /** Puts a value without copying it. It must not be modified afterwards. */
     void put(byte[] key, UnsafeBuffer value) {
         set(key, new Change(value, false));
     }
@@ -60,7 +63,7 @@ final class Changes {
         set(key, new Change(before == null ? null : before.value, true));
     }
 
-    /** Does everything that {@code later} does; its values are shared from now on. */
+    /** Applies the changes of {@code later}, and shares its values. */
     void addAll(Changes later) {
         for (Map.Entry<byte[], Change> entry : later.byKey.entrySet()) {
             Change change = entry.getValue();
@@ -72,7 +75,7 @@ final class Changes {
         }
     }
 
-    /** True if anything becomes of the key here. */
+    /** Whether the key is put or deleted here. */
     boolean touches(byte[] key) {
         return byKey.containsKey(key);
     }
@@ -85,7 +88,8 @@ final class Changes {
     }
 
     /**
-     * The value that the key had here last, deleted or not: what a view has to see that began while it was needed. For keys whose value never changes. Any thread.
+     * The last value that was put for the key, even if it was then deleted, because an earlier read may still need it.
+     * Only for keys with immutable values. Any thread.
      */
     @Nullable
     DirectBuffer seen(byte[] key) {
@@ -102,9 +106,9 @@ final class Changes {
     }
 
     /**
-     * Makes all changes in a transaction.
+     * Applies all changes to a transaction.
      *
-     * @param scratch for keys, in memory that the store can take them from
+     * @param scratch for keys, in memory that the store accepts
      */
     void applyTo(OrderedStore.Write txn, MutableDirectBuffer scratch) throws LogDbException {
         forEach((key, value) -> {
@@ -135,7 +139,7 @@ final class Changes {
         return bytes;
     }
 
-    /** About as many bytes as the store behind will write for them. */
+    /** An estimate of the bytes that the backing store will write for these changes. */
     long cost() {
         return bytes + (long) deletions * BYTES_OF_A_DELETION;
     }

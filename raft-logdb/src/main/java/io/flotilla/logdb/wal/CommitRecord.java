@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   0  i32 magic
  *   4  i32 CRC32C of [8, length)
- *   8  i64 id of the store's commit files
+ *   8  i64 id of the store's WAL files
  *  16  i64 number of the commit
  *  24  i32 length
  *  28  i32 number of changes
@@ -40,12 +40,15 @@ public record CommitRecord(long number, int position, int length) {
     private static final int CHANGE_HEAD_LENGTH = 8;
     private static final int DELETED = -1;
 
-    /** Bytes that the record of these changes takes, with the zeros up to the next page. */
+    /** The size of the record for these changes, padded to a whole page. */
     static long room(Changes changes) {
         return toPageEnd(HEAD_LENGTH + changes.bytes() + (long) changes.count() * CHANGE_HEAD_LENGTH);
     }
 
-    /** Writes the record of these changes to the beginning of {@code to}, which has {@link #room} for it, and makes it ready to be read. */
+    /**
+     * Encodes the record at the start of {@code to}, which must hold {@link #room} bytes, and flips the buffer for
+     * reading.
+     */
     static void encode(Changes changes, long fileId, long number, ByteBuffer to) throws LogDbException {
         UnsafeBuffer record = new UnsafeBuffer(to);
         to.clear().position(HEAD_LENGTH);
@@ -69,7 +72,7 @@ public record CommitRecord(long number, int position, int length) {
         to.limit(end).position(0);
     }
 
-    /** The record at a page of a file's content; null if there is no whole one of these files. */
+    /** The record at a page boundary of a file's content. Null if it is missing, torn, or has another file id. */
     public static @Nullable CommitRecord at(ByteBuffer file, int position, long fileId) {
         UnsafeBuffer content = new UnsafeBuffer(file);
         int available = content.capacity() - position;
@@ -90,7 +93,7 @@ public record CommitRecord(long number, int position, int length) {
         return position + (int) toPageEnd(length);
     }
 
-    /** Adds all changes of the record to {@code changes}; false if it is not one, although its checksum says so. */
+    /** Adds the record's changes to {@code changes}. Returns false if it is malformed despite its valid checksum. */
     boolean addTo(Changes changes, ByteBuffer file) {
         UnsafeBuffer content = new UnsafeBuffer(file);
         int end = position + length;

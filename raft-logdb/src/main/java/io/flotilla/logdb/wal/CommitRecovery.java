@@ -24,21 +24,21 @@ final class CommitRecovery {
     /** A whole record, and the content of its file. */
     private record Found(CommitRecord record, int file, ByteBuffer content) {}
 
-    private final OrderedStore behind;
+    private final OrderedStore backingStore;
     private final WalFiles files;
     private final MutableDirectBuffer scratch;
 
-    /** By number: those that the store behind does not have. */
+    /** The records that the backing store lacks, by commit number. */
     private final TreeMap<Long, Found> found = new TreeMap<>();
 
-    /** @param scratch for keys, in memory that the store can take them from */
-    CommitRecovery(OrderedStore behind, WalFiles files, MutableDirectBuffer scratch) {
-        this.behind = behind;
+    /** @param scratch for keys, in memory that the store accepts */
+    CommitRecovery(OrderedStore backingStore, WalFiles files, MutableDirectBuffer scratch) {
+        this.backingStore = backingStore;
         this.files = files;
         this.scratch = scratch;
     }
 
-    /** Takes everything in; returns the id of the store's commit files, 0 if it has none. */
+    /** Replays the WAL. Returns the id of its files, or 0 if the store has none. */
     long run() throws LogDbException {
         StoreHeader header = header();
         if (header == null || header.fileId() == 0) {
@@ -53,7 +53,7 @@ final class CommitRecovery {
         collect(1, second, header);
         if (!found.isEmpty()) {
             Changes changes = merge(header.commit() + 1);
-            try (OrderedStore.Write txn = behind.beginWrite(changes.cost(), true)) {
+            try (OrderedStore.Write txn = backingStore.beginWrite(changes.cost(), true)) {
                 changes.applyTo(txn, scratch);
                 txn.commit();
             }
@@ -63,9 +63,9 @@ final class CommitRecovery {
 
     private @Nullable StoreHeader header() throws LogDbException {
         scratch.putByte(0, JournalLayout.HEADER_KEY);
-        try (OrderedStore.Read txn = behind.beginRead()) {
+        try (OrderedStore.Read txn = backingStore.beginRead()) {
             DirectBuffer value = txn.get(scratch, JournalLayout.HEADER_KEY_LENGTH);
-            return value == null ? null : StoreHeader.check(value, behind.name());
+            return value == null ? null : StoreHeader.check(value, backingStore.name());
         }
     }
 
@@ -94,7 +94,7 @@ final class CommitRecovery {
         }
     }
 
-    /** All that was found, in order, from number {@code next} on. */
+    /** Merges the records in order. Their numbers must be consecutive from {@code next}. */
     private Changes merge(long next) throws LogDbException {
         Changes changes = new Changes();
         long expected = next;

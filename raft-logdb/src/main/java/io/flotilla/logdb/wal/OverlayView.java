@@ -10,25 +10,25 @@ import org.jspecify.annotations.Nullable;
  * A read transaction that overlays pending WAL changes on the backing store. Chunks deleted since it began stay
  * visible; other keys have their latest value.
  */
-record OverlayView(PendingChanges waiting, OrderedStore.Read behind) implements OrderedStore.Read {
+record OverlayView(PendingChanges waiting, OrderedStore.Read backingStore) implements OrderedStore.Read {
     @Override
     public @Nullable DirectBuffer get(DirectBuffer key, int keyLength) throws LogDbException {
         byte[] bytes = Changes.copy(key, keyLength);
         if (bytes[0] != JournalLayout.CHUNK_KEY) {
             Changes last = waiting.lastToTouch(bytes);
-            return last == null ? behind.get(key, keyLength) : last.get(bytes);
+            return last == null ? backingStore.get(key, keyLength) : last.get(bytes);
         }
         DirectBuffer value = waiting.newer().seen(bytes);
         Changes older = waiting.older();
         if (value == null && older != null) {
             value = older.seen(bytes);
         }
-        return value == null ? behind.get(key, keyLength) : value;
+        return value == null ? backingStore.get(key, keyLength) : value;
     }
 
     @Override
     public void prefetch(DirectBuffer value, int offset, int length) {
-        behind.prefetch(value, offset, length);
+        backingStore.prefetch(value, offset, length);
     }
 
     @Override
@@ -38,7 +38,7 @@ record OverlayView(PendingChanges waiting, OrderedStore.Read behind) implements 
 
     @Override
     public void close() {
-        behind.close();
+        backingStore.close();
     }
 
     static UnsupportedOperationException scansNothing() {

@@ -16,15 +16,15 @@ record PendingChanges(@Nullable Changes older, Changes newer) {
         return older == null && newer.isEmpty();
     }
 
-    /** About as many bytes as the store behind will write for it. */
+    /** An estimate of the bytes that the backing store will write for these changes. */
     long cost() {
         return newer.cost() + (older == null ? 0 : older.cost());
     }
 
     /**
-     * Makes all of it in a transaction of the store behind, in order.
+     * Applies all changes in order to a transaction of the backing store.
      *
-     * @param scratch for keys, in memory that the store can take them from
+     * @param scratch for keys, in memory that the store accepts
      */
     void applyTo(OrderedStore.Write txn, MutableDirectBuffer scratch) throws LogDbException {
         if (older != null) {
@@ -33,7 +33,7 @@ record PendingChanges(@Nullable Changes older, Changes newer) {
         newer.applyTo(txn, scratch);
     }
 
-    /** The changes that say what has become of the key; null if that is for the store behind to say. */
+    /** The newest changes that touch the key; null if its value is in the backing store. */
     @Nullable
     Changes lastToTouch(byte[] key) {
         if (newer.touches(key)) {

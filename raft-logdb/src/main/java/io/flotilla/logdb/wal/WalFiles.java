@@ -12,7 +12,7 @@ public interface WalFiles extends AutoCloseable {
     /** Number of the files. */
     int COUNT = 2;
 
-    /** There is no room for a record: some file systems need new space for bytes that replace others. */
+    /** There is no space for a record. On copy-on-write file systems, even an overwrite needs space. */
     final class Full extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -21,16 +21,17 @@ public interface WalFiles extends AutoCloseable {
         }
     }
 
-    /** What messages call file {@code 0} or {@code 1}. */
+    /** The name of file {@code 0} or {@code 1}, for error messages. */
     String name(int file);
 
     /** Length of each, a multiple of {@link CommitRecord#PAGE_BYTES}. */
     int fileBytes();
 
     /**
-     * Makes both anew, filled with zeros; they and their names are durable when it returns. Whatever it throws, it may be called again.
+     * Creates or replaces both files, filled with zeros. They and their names are durable on return. It may be retried
+     * after any exception.
      *
-     * @return a random number, never 0, that tells these files from all others
+     * @return a random id for these files, never 0
      */
     long make() throws IOException;
 
@@ -38,9 +39,9 @@ public interface WalFiles extends AutoCloseable {
     ByteBuffer read(int file) throws IOException;
 
     /**
-     * Writes everything that {@code record} has left to {@code position} of a file.
+     * Writes the remaining bytes of {@code record} at {@code position} of a file.
      *
-     * @throws Full if a part of it may be there, and never all
+     * @throws Full if space ran out; the record may be written in part, but never in full
      */
     void write(int file, int position, ByteBuffer record) throws IOException;
 

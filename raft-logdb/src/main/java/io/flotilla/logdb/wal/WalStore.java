@@ -29,17 +29,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WalStore implements OrderedStore {
     /**
-     * When what goes where.
+     * The WAL's thresholds.
      *
-     * @param directCommits after which a store gets files: one that is only looked at, or mended, needs none
-     * @param fileBytes length of each file
-     * @param smallBytes largest transaction that goes into one, by what the journal says at its beginning: its blocks and 64 KiB
-     * @param takenBytes what gathers before it is taken in
+     * @param directCommits the commits after which the WAL is created; a store that is only inspected or repaired
+     *     needs none
+     * @param fileBytes the length of each file
+     * @param smallBytes the largest transaction that goes into the WAL, by the journal's estimate of its blocks plus
+     *     64 KiB
+     * @param takenBytes the pending bytes that trigger a checkpoint
      */
     public record Limits(int directCommits, int fileBytes, int smallBytes, int takenBytes) {
         public static final Limits DEFAULT = new Limits(16, 4 << 20, 128 << 10, 1 << 20);
 
-        /** Without commit files, unless the store has them. */
+        /** Creates no WAL, but uses an existing one. */
         public static final Limits NO_FILES =
                 new Limits(Integer.MAX_VALUE, DEFAULT.fileBytes, DEFAULT.smallBytes, DEFAULT.takenBytes);
     }
@@ -50,25 +52,31 @@ public final class WalStore implements OrderedStore {
     private final Limits limits;
     private final ByteBuffer record;
 
-    /** For keys, in memory that the store behind can take them from; used by whoever writes there. */
+    /** For keys, in memory that the backing store accepts. Used by the thread that is writing to that store. */
     private final UnsafeBuffer scratch = new UnsafeBuffer(ByteBuffer.allocateDirect(JournalLayout.MAX_KEY_LENGTH + 1));
 
-    /** Replaced by the writer, but for the end of what is being taken in: until then nobody else writes to the store behind. */
+    /**
+     * Replaced by the writer, and by a checkpoint when it ends. Until then, only that checkpoint writes to the backing
+     * store.
+     */
     private volatile PendingChanges waiting = new PendingChanges(null, new Changes());
 
-    /** Why nothing more is written or read; null while all is well. */
+    /** The failure that has fenced the store; null while it is usable. */
     private volatile @Nullable LogDbException failure;
 
-    /** True if the store behind has room for all that can wait. */
+    /** Whether the backing store has reserved space for a full WAL. */
     private volatile boolean hasRoom;
 
-    /** Of the files, once they are made; 0 before. */
+    /** The id of the WAL files; 0 until they are created. */
     private volatile long madeId;
 
-    /** What headers say of the files: whether they are in use shows after a commit behind. */
+    /** The file id that headers record. It takes the value of {@link #madeId} at the next direct transaction. */
     private long fileId;
 
-    /** True once a commit of this process behind names the files: before that nothing in them would be looked for. */
+    /**
+     * Whether this process has committed a header with the file id directly. Before that, recovery might not read the
+     * files.
+     */
     private boolean inUse;
 
     /** Where the next record goes. */
@@ -76,17 +84,20 @@ public final class WalStore implements OrderedStore {
 
     private int position;
 
-    /** True from the beginning of a transaction behind to its commit: if it found no space, the next one has to make some there. */
+    /**
+     * True from the start of a direct transaction until its commit. If it ran out of space, the next one must be
+     * direct too, to free some.
+     */
     private boolean refused;
 
     private int directCommits;
 
-    /** How many of them bring the files, the next time that they are tried. */
+    /** The number of direct commits at which the next attempt to create the files is made. */
     private int makesFilesAt;
 
     private long fileCommits;
 
-    /** What readers of figures see of it. */
+    /** Published for statistics. */
     private volatile long commitsInFiles;
 
     private WalStore(OrderedStore backingStore, WalFiles files, Background background, Limits limits) {
@@ -99,13 +110,14 @@ public final class WalStore implements OrderedStore {
     }
 
     /**
-     * Opens a store that belongs to this one from now on, as the files do; takes in what was in the files alone. The first commit goes behind: a record that was
-     * torn when power failed may have its number, and is old from then on, whatever the disk makes of it later.
+     * Replays the WAL, and takes ownership of the backing store and the files. The first commit is direct: a record
+     * that was torn by a power failure may have the same number, and is obsolete from then on, even if it later reads
+     * as valid.
      */
-    public static WalStore open(OrderedStore behind, WalFiles files, Background background, Limits limits)
+    public static WalStore open(OrderedStore backingStore, WalFiles files, Background background, Limits limits)
             throws LogDbException {
-        WalStore store = new WalStore(behind, files, background, limits);
-        long fileId = new CommitRecovery(behind, files, store.scratch).run();
+        WalStore store = new WalStore(backingStore, files, background, limits);
+        long fileId = new CommitRecovery(backingStore, files, store.scratch).run();
         store.madeId = fileId;
         store.fileId = fileId;
         return store;
@@ -119,7 +131,7 @@ public final class WalStore implements OrderedStore {
     @Override
     public Read beginRead() throws LogDbException {
         checkUsable();
-        PendingChanges now = waiting; // before the view behind, which then has at least what is missing here
+        PendingChanges now = waiting; // first, so that the view has everything that is missing here
         Read view = backingStore.beginRead();
         return now.isEmpty() ? view : new OverlayView(now, view);
     }
@@ -174,7 +186,7 @@ public final class WalStore implements OrderedStore {
         }
     }
 
-    /** Begins a transaction of the store behind, with all that waits. */
+    /** Begins a transaction of the backing store that includes all pending changes. */
     private Write beginBehind(long bytes, boolean makesSpace) throws LogDbException {
         awaitCheckpoint();
         hasRoom = false;
@@ -194,7 +206,7 @@ public final class WalStore implements OrderedStore {
         }
     }
 
-    /** A transaction of the store behind is durable: nothing waits. */
+    /** A direct transaction is durable, so nothing is pending. */
     private void onCommittedBehind() {
         waiting = new PendingChanges(null, new Changes());
         position = 0;
@@ -209,16 +221,16 @@ public final class WalStore implements OrderedStore {
 
     private void makeFiles() {
         if (madeId != 0) {
-            return; // by the try before this one, which took long
+            return; // a slow earlier attempt has created them
         }
         try {
             madeId = files.make();
         } catch (IOException e) {
-            // the disk is full, perhaps: the store works without, and tries again
+            // perhaps a full disk; the store works without a WAL, and retries later
         }
     }
 
-    /** Makes a transaction durable in the file; false if the disk has no room for it there. */
+    /** Writes and syncs a transaction in the WAL. Returns false if the disk has no space for it. */
     private boolean append(Changes changes) throws LogDbException {
         DirectBuffer header = changes.get(new byte[] {JournalLayout.HEADER_KEY});
         if (header == null) {
@@ -250,7 +262,10 @@ public final class WalStore implements OrderedStore {
         return true;
     }
 
-    /** Makes room for a record; false if what is older cannot be taken in, for want of space. */
+    /**
+     * Switches files if the record does not fit. Returns false if the other file could not be checkpointed for lack of
+     * space.
+     */
     private boolean makeRoom(long bytes) throws LogDbException {
         if (position + bytes <= files.fileBytes()) {
             return true;
@@ -263,7 +278,10 @@ public final class WalStore implements OrderedStore {
         return true;
     }
 
-    /** Lets the store behind take in what has gathered, while the other file fills: all in that one is taken in. */
+    /**
+     * Starts a background checkpoint of the pending changes, and switches to the other file, which is fully
+     * checkpointed.
+     */
     private void checkpoint() {
         Changes older = waiting.newer();
         waiting = new PendingChanges(older, new Changes());
@@ -279,9 +297,9 @@ public final class WalStore implements OrderedStore {
                 txn.commit();
             }
             hasRoom = backingStore.reserve(roomNeeded(), true);
-            waiting = new PendingChanges(null, waiting.newer()); // last: from here on the writer may write behind
+            waiting = new PendingChanges(null, waiting.newer()); // last: the writer may now use the backing store
         } catch (StoreFullException e) {
-            hasRoom = false; // it stays where it is, and the next transaction goes behind with it
+            hasRoom = false; // the changes stay pending, and the next transaction writes them directly
         } catch (LogDbException e) {
             failure = e;
         } catch (RuntimeException e) {
@@ -289,7 +307,7 @@ public final class WalStore implements OrderedStore {
         }
     }
 
-    /** Returns when nobody else writes to the store behind. */
+    /** Waits until no checkpoint is writing to the backing store. */
     private void awaitCheckpoint() throws LogDbException {
         if (waiting.older() != null) {
             background.await();
@@ -304,18 +322,21 @@ public final class WalStore implements OrderedStore {
         }
     }
 
-    /** For all that fits the files, and a quarter more for the pages that lead there. */
+    /** The size of both files, plus a quarter for tree pages. */
     private long roomNeeded() {
         return (long) WalFiles.COUNT * files.fileBytes() * 5 / 4;
     }
 
-    /** A transaction for a file: kept in memory until its commit, which finds out whether it is as small as was said. */
+    /**
+     * A transaction for the WAL, buffered in memory. If it is too large at commit, it goes directly to the backing
+     * store.
+     */
     private final class Small implements Write {
         private final boolean makesSpace;
         private final Changes changes = new Changes();
         private final PendingChanges before = waiting;
 
-        /** Begun when it is asked for something that is neither changed nor waits. */
+        /** Begun on the first read of a key that is neither changed nor pending. */
         private @Nullable Read view;
 
         private Small(boolean makesSpace) {
@@ -391,7 +412,7 @@ public final class WalStore implements OrderedStore {
         }
     }
 
-    /** A transaction of the store behind. */
+    /** A transaction that bypasses the WAL. */
     private final class Direct implements Write {
         private final Write txn;
 

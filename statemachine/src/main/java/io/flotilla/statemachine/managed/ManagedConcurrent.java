@@ -22,10 +22,9 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
     /** Held by everything that changes or captures the state. */
     private final Object exclusive = new Object();
 
-    /** Its read side is held while saving, which runs beside updates; closing waits for it. Chosen for its small size. */
+    /** Read-locked while a snapshot is saved, and write-locked by close. A StampedLock is used for its small size. */
     private final StampedLock saving = new StampedLock();
 
-    /** Stays true once it is. */
     private volatile boolean closed;
 
     public ManagedConcurrent(ConcurrentStateMachine<C> machine) {
@@ -58,7 +57,7 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
 
     @Override
     public void sync() {
-        // nothing of a machine in memory survives by itself
+        // an in-memory state machine has nothing to sync
     }
 
     @Override

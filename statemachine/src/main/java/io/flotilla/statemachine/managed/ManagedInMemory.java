@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ManagedInMemory implements ManagedStateMachine {
     private final StateMachine machine;
-    /** Shared by lookups and saving, exclusive for whatever changes the state. */
+    /** Read-locked by lookups and snapshots, and write-locked by calls that change the state. */
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
-    /** Guarded by {@link #lock}; stays true once it is. */
+    /** Guarded by {@link #lock}. */
     private boolean closed;
 
     public ManagedInMemory(StateMachine machine) {
@@ -64,7 +64,7 @@ public final class ManagedInMemory implements ManagedStateMachine {
 
     @Override
     public void sync() {
-        // nothing of a machine in memory survives by itself
+        // an in-memory state machine has nothing to sync
     }
 
     @Override

@@ -28,12 +28,12 @@ public interface ManagedStateMachine extends AutoCloseable {
     @Nullable
     Object lookup(Object query) throws Exception;
 
-    /** Whether {@link #update} might have to wait now. Answers at once. */
+    /** Whether {@link #update} might block now. Does not block. */
     default boolean updateMayBlock() {
         return false;
     }
 
-    /** Whether {@link #lookup} of {@code query} might have to wait now. Any thread; answers at once. */
+    /** Whether {@link #lookup} of {@code query} might block now. Any thread; does not block. */
     default boolean lookupMayBlock(Object query) {
         return false;
     }
