@@ -98,7 +98,7 @@ public record Handshake(
     }
 
     /** Whether any of the optional trailing fields is set. */
-    boolean hasMore() {
+    boolean hasOptionalFields() {
         return !address.isEmpty() || !store.equals(StorePoint.NONE) || !seen.equals(StorePoint.NONE);
     }
 }

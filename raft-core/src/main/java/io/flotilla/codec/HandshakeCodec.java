@@ -47,7 +47,7 @@ public final class HandshakeCodec {
         frame.appendString(handshake.deployment(), Limits.MAX_NAME_BYTES);
         frame.appendString(handshake.hostId(), Limits.MAX_NAME_BYTES);
         frame.appendString(handshake.targetHostId(), Limits.MAX_NAME_BYTES);
-        if (handshake.hasMore()) {
+        if (handshake.hasOptionalFields()) {
             frame.appendString(handshake.address(), Limits.MAX_NAME_BYTES);
             frame.append(handshake.store());
             frame.append(handshake.seen());

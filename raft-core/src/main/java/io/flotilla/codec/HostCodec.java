@@ -32,10 +32,10 @@ public final class HostCodec {
     private static final int PINNED = 1;
     private static final int LIVENESS = 2;
     private static final int STORE_AT = 3;
-    private static final int OTHER_GROUP = 4;
-    private static final int ORPHAN = 5;
-    private static final int GROUP_WANTED = 6;
-    private static final int GROUP_AT = 7;
+    private static final int BOOTSTRAP_CONFLICT = 4;
+    private static final int REMOVAL_QUERY = 5;
+    private static final int LEADER_LOOKUP = 6;
+    private static final int LEADER_LOOKUP_RESPONSE = 7;
     // Kinds 8 and 9 are retired (shared ReadIndex rounds of release a3cde04).
     private static final int DESTROYED = 10;
     private static final int DRAINING = 11;
@@ -49,8 +49,8 @@ public final class HostCodec {
             List.of(Support.Step.OFFER, Support.Step.ACCEPT, Support.Step.WITHDRAW);
     private static final int SUPPORT_LENGTH = 2 * Byte.BYTES + 5 * Long.BYTES;
     private static final int PULSE_LENGTH = 2 * Byte.BYTES + 2 * Long.BYTES + Integer.BYTES;
-    private static final int ORPHAN_LENGTH = 3 * Long.BYTES;
-    private static final int OTHER_GROUP_HEAD = 2 * Long.BYTES + 2;
+    private static final int REMOVAL_QUERY_LENGTH = 3 * Long.BYTES;
+    private static final int BOOTSTRAP_CONFLICT_HEAD = 2 * Long.BYTES + 2;
     private static final int STORE_POINT_LENGTH = 4 * Long.BYTES;
 
     private HostCodec() {}
@@ -75,14 +75,14 @@ public final class HostCodec {
                     sink.accept(new Liveness(readAll(body, Long.BYTES).readLong()));
                 case STORE_AT ->
                     sink.accept(new StoreAt(readAll(body, STORE_POINT_LENGTH).readStorePoint()));
-                case OTHER_GROUP -> sink.accept(readOtherGroup(body, buffer, records));
-                case ORPHAN -> {
-                    readAll(body, ORPHAN_LENGTH);
+                case BOOTSTRAP_CONFLICT -> sink.accept(readBootstrapConflict(body, buffer, records));
+                case REMOVAL_QUERY -> {
+                    readAll(body, REMOVAL_QUERY_LENGTH);
                     sink.accept(new RemovalQuery(body.readLong(), body.readLong(), body.readLong()));
                 }
-                case GROUP_WANTED ->
+                case LEADER_LOOKUP ->
                     sink.accept(new LeaderLookup(readAll(body, Long.BYTES).readLong()));
-                case GROUP_AT -> {
+                case LEADER_LOOKUP_RESPONSE -> {
                     sink.accept(new LeaderLookupResponse(
                             body.readLong(), body.readLong(), body.readString(Limits.MAX_NAME_BYTES)));
                     body.requireEnd();
@@ -135,7 +135,7 @@ public final class HostCodec {
         return report;
     }
 
-    private static BootstrapConflict readOtherGroup(PayloadReader body, DirectBuffer buffer, RecordWalker record)
+    private static BootstrapConflict readBootstrapConflict(PayloadReader body, DirectBuffer buffer, RecordWalker record)
             throws BadFrameException {
         long groupId = body.readLong();
         long groupUid = body.readLong();
@@ -143,7 +143,7 @@ public final class HostCodec {
         boolean isAnswer = body.readBoolean();
         try {
             Membership membership = MembershipCodec.decode(
-                    buffer, record.bodyOffset() + OTHER_GROUP_HEAD, record.bodyLength() - OTHER_GROUP_HEAD);
+                    buffer, record.bodyOffset() + BOOTSTRAP_CONFLICT_HEAD, record.bodyLength() - BOOTSTRAP_CONFLICT_HEAD);
             return new BootstrapConflict(groupId, groupUid, hasCommands, isAnswer, membership);
         } catch (CorruptRecordException e) {
             throw new BadFrameException(String.valueOf(e.getMessage()));
@@ -168,7 +168,7 @@ public final class HostCodec {
     /** Bytes of a record, header included. */
     static int length(HostMessage message) {
         if (message instanceof BootstrapConflict other) {
-            return RecordWalker.HEADER_LENGTH + OTHER_GROUP_HEAD + MembershipCodec.encode(other.membership()).length;
+            return RecordWalker.HEADER_LENGTH + BOOTSTRAP_CONFLICT_HEAD + MembershipCodec.encode(other.membership()).length;
         }
         if (message instanceof LeaderLookupResponse at) {
             int name = at.leaderHost().getBytes(StandardCharsets.UTF_8).length;
@@ -200,7 +200,7 @@ public final class HostCodec {
             return RecordWalker.HEADER_LENGTH + InitialMemberCodec.length(answer);
         }
         int body = message instanceof StoreAt ? STORE_POINT_LENGTH : Long.BYTES;
-        return RecordWalker.HEADER_LENGTH + (message instanceof RemovalQuery ? ORPHAN_LENGTH : body);
+        return RecordWalker.HEADER_LENGTH + (message instanceof RemovalQuery ? REMOVAL_QUERY_LENGTH : body);
     }
 
     static void append(FrameBuffer frame, HostMessage message) {
@@ -216,7 +216,7 @@ public final class HostCodec {
             kind = STORE_AT;
             frame.append(at.point());
         } else if (message instanceof BootstrapConflict other) {
-            kind = OTHER_GROUP;
+            kind = BOOTSTRAP_CONFLICT;
             frame.appendLong(other.groupId());
             frame.appendLong(other.groupUid());
             frame.appendByte(other.hasCommands() ? 1 : 0);
@@ -224,15 +224,15 @@ public final class HostCodec {
             byte[] members = MembershipCodec.encode(other.membership());
             frame.append(members, 0, members.length);
         } else if (message instanceof RemovalQuery query) {
-            kind = ORPHAN;
+            kind = REMOVAL_QUERY;
             frame.appendLong(query.groupId());
             frame.appendLong(query.groupUid());
             frame.appendLong(query.replicaId());
         } else if (message instanceof LeaderLookup lookup) {
-            kind = GROUP_WANTED;
+            kind = LEADER_LOOKUP;
             frame.appendLong(lookup.groupId());
         } else if (message instanceof LeaderLookupResponse at) {
-            kind = GROUP_AT;
+            kind = LEADER_LOOKUP_RESPONSE;
             frame.appendLong(at.groupId());
             frame.appendLong(at.groupUid());
             frame.appendString(at.leaderHost(), Limits.MAX_NAME_BYTES);

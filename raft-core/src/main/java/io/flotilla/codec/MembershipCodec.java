@@ -176,7 +176,7 @@ public final class MembershipCodec {
             last = readId(reader, last);
             outgoing.add(last);
         }
-        requireFew(voters.size() + learners.size() + witnesses.size());
+        checkMemberCount(voters.size() + learners.size() + witnesses.size());
         return new Membership(voters, learners, witnesses, outgoing);
     }
 
@@ -211,7 +211,7 @@ public final class MembershipCodec {
             members.put(last, new Member(host, address, store, role, target, witness));
         }
         Membership membership = Membership.of(members, outgoing, highest).withFeatures(features);
-        requireFew(membership.all().size());
+        checkMemberCount(membership.all().size());
         return membership;
     }
 
@@ -223,7 +223,7 @@ public final class MembershipCodec {
         return ROLES.get(code - 1);
     }
 
-    private static void requireFew(int members) throws BadFrameException {
+    private static void checkMemberCount(int members) throws BadFrameException {
         if (members > Limits.MAX_MEMBERS) {
             throw new BadFrameException("more than " + Limits.MAX_MEMBERS + " members");
         }

@@ -115,13 +115,13 @@ final class MessageLayout {
                 PreVote m = (PreVote) message;
                 longs(target, at, m.lastIndex(), m.lastTerm());
             }
-            case PRE_VOTE_RESPONSE -> truth(target, at, ((PreVoteResponse) message).granted());
+            case PRE_VOTE_RESPONSE -> putBoolean(target, at, ((PreVoteResponse) message).granted());
             case REQUEST_VOTE -> {
                 RequestVote m = (RequestVote) message;
                 longs(target, at, m.lastIndex(), m.lastTerm());
-                truth(target, offset + THIRD, m.transfer());
+                putBoolean(target, offset + THIRD, m.transfer());
             }
-            case VOTE_RESPONSE -> truth(target, at, ((VoteResponse) message).granted());
+            case VOTE_RESPONSE -> putBoolean(target, at, ((VoteResponse) message).granted());
             case TIMEOUT_NOW -> {}
             case MATCHED_BY_ALL -> target.putLong(at, ((MatchedByAll) message).index(), LE);
             case REMOVED -> target.putLong(at, ((Removed) message).index(), LE);
@@ -139,7 +139,7 @@ final class MessageLayout {
         target.putLong(offset + Long.BYTES, second, LE);
     }
 
-    private static void truth(UnsafeBuffer target, int offset, boolean value) {
+    private static void putBoolean(UnsafeBuffer target, int offset, boolean value) {
         target.putByte(offset, (byte) (value ? 1 : 0));
     }
 }

@@ -20,7 +20,7 @@ final class Candidate extends Contender {
     }
 
     @Override
-    void ask() {
+    void requestVotes() {
         Raft raft = raft();
         Replicas replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {

@@ -17,7 +17,7 @@ abstract class Contender extends Role {
     }
 
     /** Sends a vote or pre-vote request to every voter. */
-    abstract void ask();
+    abstract void requestVotes();
 
     final Tally tally() {
         return tally;

@@ -25,9 +25,9 @@ final class Election {
         } else if (!forTransfer && isBoundByLease()) {
             raft.timer().restart(raft.nowNs());
         } else if (raft.config().preVote() && !forTransfer) {
-            raft.becomePreCandidate().ask();
+            raft.becomePreCandidate().requestVotes();
         } else {
-            raft.becomeCandidate(forTransfer).ask();
+            raft.becomeCandidate(forTransfer).requestVotes();
         }
     }
 
@@ -36,17 +36,17 @@ final class Election {
      * election timeout: it may have been removed while it was down, and a member that knows so replies with a removal
      * notice.
      */
-    void ask() {
+    void sendPreVote() {
         raft.timer().restart(raft.nowNs());
         Replicas replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {
             if (i != replicas.self()) {
-                ask(replicas.idAt(i));
+                sendPreVote(replicas.idAt(i));
             }
         }
     }
 
-    void ask(long member) {
+    void sendPreVote(long member) {
         raft.outbox()
                 .send(new PreVote(
                         raft.groupId(),

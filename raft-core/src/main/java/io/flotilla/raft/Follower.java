@@ -42,20 +42,20 @@ class Follower extends Role {
     @Override
     long deadlineNs() {
         if (reliesOnPulses) {
-            return reads == null ? Long.MAX_VALUE : reads.forgottenAtNs();
+            return reads == null ? Long.MAX_VALUE : reads.expiresAtNs();
         }
         return raft().hasNextTerm() ? raft().timer().deadlineNs() : Long.MAX_VALUE;
     }
 
     @Override
-    void tell(GaugeSink gauges) {
+    void reportGauges(GaugeSink gauges) {
         gauges.add("reads_unplaced", reads == null ? 0 : reads.waiting());
     }
 
     @Override
     void onTick() {
         if (reads != null) {
-            reads.giveBackForgotten();
+            reads.dropExpired();
         }
         if (reliesOnPulses || !raft().hasNextTerm() || !raft().timer().isExpired(raft().nowNs())) {
             return;
@@ -63,7 +63,7 @@ class Follower extends Role {
         if (raft().canCampaign()) {
             raft().election().campaign(false);
         } else {
-            raft().election().ask();
+            raft().election().sendPreVote();
             if (raft().leaderId() != 0) {
                 // A learner must notice a lost leader too, or it would report ready forever.
                 raft().becomeFollower(raft().term(), 0);
@@ -78,7 +78,7 @@ class Follower extends Role {
             raft().ignore(message, "blocks are not consecutive");
             return;
         }
-        raft().heardLeader(message.from());
+        raft().onLeaderContact(message.from());
         RaftLog log = raft().log();
         if (message.previousIndex() <= log.commit()) {
             checkCommitted(message);
@@ -88,7 +88,7 @@ class Follower extends Role {
             acknowledge(message, log.commit());
         } else if (message.previousIndex() >= log.commit()
                 && log.termAt(message.previousIndex()) != message.previousTerm()) {
-            refuse(message);
+            reject(message);
         } else {
             log.accept(message.blocks());
             raft().followMembership();
@@ -101,7 +101,7 @@ class Follower extends Role {
     @Override
     void onHeartbeat(Heartbeat message) {
         RaftLog log = raft().log();
-        raft().heardLeader(message.from());
+        raft().onLeaderContact(message.from());
         if (message.commit() > log.lastIndex()) {
             throw new ProtocolError(raft().name() + " the leader " + message.from() + " reports that entry "
                     + message.commit() + " was durable here (term " + message.term() + "), but the log ends at "
@@ -109,7 +109,7 @@ class Follower extends Role {
         }
         log.commitTo(message.commit());
         if (reads != null) {
-            reads.giveBackForgotten();
+            reads.dropExpired();
         }
         raft().outbox()
                 .sendAfterPersist(new HeartbeatResponse(
@@ -127,7 +127,7 @@ class Follower extends Role {
      */
     @Override
     void onSnapshotOffer(SnapshotOffer message) {
-        raft().heardLeader(message.from());
+        raft().onLeaderContact(message.from());
         RaftLog log = raft().log();
         log.checkCommitted(message.index(), message.index(), message.indexTerm());
         if (log.lacks(message.index(), message.indexTerm())) {
@@ -155,7 +155,7 @@ class Follower extends Role {
 
     @Override
     void onReadIndexResponse(ReadIndexResponse message) {
-        reads().answered(message);
+        reads().onResponse(message);
     }
 
     @Override
@@ -217,7 +217,7 @@ class Follower extends Role {
     }
 
     /** Rejects the message with a hint: the last local entry whose term is at most the leader's previous term. */
-    private void refuse(Replicate message) {
+    private void reject(Replicate message) {
         RaftLog log = raft().log();
         long hint =
                 log.lastIndexWithTermAtMost(Math.min(message.previousIndex(), log.lastIndex()), message.previousTerm());

@@ -15,7 +15,7 @@ final class ForwardedReads {
     private static final int MAX_WAITING = 4096;
 
     /** Much longer than the interval at which the engine retries a read. */
-    private static final long PATIENCE_NS = 2_000_000_000L;
+    private static final long TIMEOUT_NS = 2_000_000_000L;
 
     private final Raft raft;
 
@@ -50,15 +50,15 @@ final class ForwardedReads {
     }
 
     /** Drops the pending reads once the newest has timed out: the response was lost, and no caller still waits. */
-    void giveBackForgotten() {
-        if (!waiting.isEmpty() && raft.nowNs() - newestAtNs > PATIENCE_NS) {
+    void dropExpired() {
+        if (!waiting.isEmpty() && raft.nowNs() - newestAtNs > TIMEOUT_NS) {
             drop();
         }
     }
 
-    /** When {@link #giveBackForgotten} has work; {@code Long.MAX_VALUE} for never. */
-    long forgottenAtNs() {
-        return waiting.isEmpty() ? Long.MAX_VALUE : newestAtNs + PATIENCE_NS + 1;
+    /** When {@link #dropExpired} has work; {@code Long.MAX_VALUE} for never. */
+    long expiresAtNs() {
+        return waiting.isEmpty() ? Long.MAX_VALUE : newestAtNs + TIMEOUT_NS + 1;
     }
 
     /** Reads without an answer. */
@@ -85,7 +85,7 @@ final class ForwardedReads {
      * Serves or drops all reads up to the response's request id. The response may be for a previous run of this
      * replica.
      */
-    void answered(ReadIndexResponse message) {
+    void onResponse(ReadIndexResponse message) {
         if (message.requestId() > asked) {
             raft.ignore(message, "no matching ReadIndex request");
             return;

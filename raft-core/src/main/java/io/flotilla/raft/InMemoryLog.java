@@ -84,7 +84,7 @@ final class InMemoryLog {
         Invariants.check(
                 block.firstIndex() == nextIndex, "block does not follow the log", block.firstIndex(), nextIndex);
         if (end == blocks.length) {
-            makeRoom();
+            ensureCapacity();
         }
         blocks[end++] = block;
         bytes += block.length();
@@ -238,7 +238,7 @@ final class InMemoryLog {
     }
 
     /** Moves the blocks to the front when half of the array is free, else doubles it. */
-    private void makeRoom() {
+    private void ensureCapacity() {
         int live = end - head;
         if (blocks.length == 0 || live > blocks.length / 2) {
             int capacity = Math.max(INITIAL_BLOCKS, blocks.length * 2);

@@ -24,7 +24,7 @@ final class Inflights {
         this.maxBytes = maxBytes;
     }
 
-    boolean hasRoom() {
+    boolean hasCapacity() {
         return count < maxMessages && bytes < maxBytes;
     }
 

@@ -20,7 +20,7 @@ final class Invariants {
      *   first - 1 ≤ applied ≤ commit ≤ last       durable ≤ last       term of last ≤ term       applyTo ≤ commit, durable
      * </pre>
      */
-    static void pointers(Raft raft) {
+    static void checkIndexOrder(Raft raft) {
         RaftLog log = raft.log();
         if (log.applied() > log.commit()
                 || log.commit() > log.lastIndex()

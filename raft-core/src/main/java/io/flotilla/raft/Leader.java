@@ -30,7 +30,7 @@ final class Leader extends Role {
     private static final int MANY_READS = 8;
 
     /** How long a ReadIndex round waits for the chosen voters before it queries all of them. */
-    private static final long READ_PATIENCE_NS = 5_000_000L;
+    private static final long READ_TIMEOUT_NS = 5_000_000L;
 
     private final RaftLog log;
     private final Replication replication;
@@ -41,7 +41,7 @@ final class Leader extends Role {
     /** Whether {@link #flush} has work. */
     private boolean work = true;
     /** An index may have reached a quorum. */
-    private boolean counting;
+    private boolean commitCheckDue;
     /** When the next quorum check is due. */
     private long quorumDeadlineNs;
 
@@ -119,9 +119,9 @@ final class Leader extends Role {
     }
 
     @Override
-    void tell(GaugeSink gauges) {
+    void reportGauges(GaugeSink gauges) {
         gauges.add("reads_unplaced", reads.waiting());
-        replication.tell(gauges);
+        replication.reportGauges(gauges);
     }
 
     Replication replication() {
@@ -140,7 +140,7 @@ final class Leader extends Role {
         supported = Supporters.areQuorum(replication, raft().replicas());
         if (before && !supported) {
             quorumDeadlineNs = nowNs + raft().config().electionTimeoutNs();
-            replication.forgetAnswers();
+            replication.resetActive();
         }
     }
 
@@ -160,7 +160,7 @@ final class Leader extends Role {
             return;
         }
         quorumDeadlineNs = raft().nowNs() + raft().config().electionTimeoutNs();
-        if (!replication.wasQuorumHeard()) {
+        if (!replication.checkQuorumActive()) {
             raft().becomeFollower(raft().term(), 0);
         }
     }
@@ -173,7 +173,7 @@ final class Leader extends Role {
         } else if (input instanceof LocalInput.HeartbeatDue) {
             replication.heartbeats(reads.pendingSequence(), !hasNothingPending());
         } else if (input instanceof LocalInput.CommitDue) {
-            if (canAskOthers() && raft().nowNs() - reads.waitingSinceNs() >= READ_PATIENCE_NS) {
+            if (canAskOthers() && raft().nowNs() - reads.waitingSinceNs() >= READ_TIMEOUT_NS) {
                 readVoters.askOthers(reads.sequence());
             }
             replication.sendCommitIndex(reads.pendingSequence());
@@ -186,7 +186,7 @@ final class Leader extends Role {
                 readVoters.onUnreachable(progress.id());
             }
         } else if (input instanceof LocalInput.MatchDue) {
-            shareMatch();
+            broadcastMinMatchIndex();
         } else if (input instanceof LocalInput.Transfer transfer) {
             beginTransfer(transfer.target());
         } else if (input instanceof LocalInput.StepDown) {
@@ -225,45 +225,45 @@ final class Leader extends Role {
 
     @Override
     void onReplicateAck(ReplicateAck message) {
-        Progress progress = replication.heard(message.from());
+        Progress progress = replication.markActive(message.from());
         if (progress == null || message.matchIndex() > log.lastIndex()) {
             raft().ignore(message, "acknowledges entries that were never sent");
             return;
         }
         progress.noteRestoring(message.matchIndex(), message.restoring());
         if (progress.acknowledged(message.matchIndex(), log.firstIndex())) {
-            counting = true;
+            commitCheckDue = true;
             progress.onProgress(raft().nowNs());
             if (progress.match() >= log.commit()) {
                 progress.inSync(raft().nowNs());
             }
         }
-        noteCurrent(progress);
+        noteCaughtUp(progress);
         work = true;
     }
 
-    private void noteCurrent(Progress progress) {
+    private void noteCaughtUp(Progress progress) {
         if (changing || raft().replicas().hasWitness()) {
-            replication.noteCurrent(progress);
+            replication.noteCaughtUp(progress);
         }
     }
 
     @Override
     void onReplicateReject(ReplicateReject message) {
-        replication.refused(message);
+        replication.onRejected(message);
         work = true;
     }
 
     @Override
     void onHeartbeatResponse(HeartbeatResponse message) {
-        Progress progress = replication.heard(message.from());
+        Progress progress = replication.markActive(message.from());
         if (progress == null) {
             raft().ignore(message, "no matching request");
             return;
         }
         progress.resume();
         progress.onHeartbeatAnswered(log.lastIndex(), reads.pendingSequence() != 0, raft().nowNs());
-        noteCurrent(progress);
+        noteCaughtUp(progress);
         if (message.readSequence() <= reads.sequence()) {
             progress.readAnswered(message.readSequence());
         }
@@ -289,7 +289,7 @@ final class Leader extends Role {
         onLiveness(raft().nowNs());
         changing = isChanging();
         removalNoticePending = !raft().membership().isJoint();
-        counting = true;
+        commitCheckDue = true;
         work = true;
     }
 
@@ -300,7 +300,7 @@ final class Leader extends Role {
 
     @Override
     void onDurable() {
-        counting = true;
+        commitCheckDue = true;
         work = true;
     }
 
@@ -312,8 +312,8 @@ final class Leader extends Role {
     @Override
     void flush() {
         work = false;
-        if (counting) {
-            counting = false;
+        if (commitCheckDue) {
+            commitCheckDue = false;
             commitByCounting();
         }
         if (changing && advanceMembershipChange()) {
@@ -363,7 +363,7 @@ final class Leader extends Role {
 
     private void notifyRemovedMembers() {
         removalNoticePending = false;
-        for (long left : log.memberships().left()) {
+        for (long left : log.memberships().removedMembers()) {
             if (left != raft().selfId()) {
                 raft().sendRemovalNotice(left);
             }
@@ -376,7 +376,7 @@ final class Leader extends Role {
      */
     private boolean advanceMembershipChange() {
         append(change.next());
-        if (change.isOver()) {
+        if (change.isLeaderRemoved()) {
             notifyRemovedMembers();
             raft().becomeFollower(raft().term(), 0);
             return true;
@@ -397,8 +397,8 @@ final class Leader extends Role {
     }
 
     /** Sends the lowest match index to all members, if it has advanced. */
-    private void shareMatch() {
-        long match = replication.matchOfAll();
+    private void broadcastMinMatchIndex() {
+        long match = replication.minMatchIndex();
         if (match > raft().matchedByAll()) {
             raft().matchedByAll(match);
             replication.sendMinMatchIndex(match);

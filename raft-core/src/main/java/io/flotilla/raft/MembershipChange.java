@@ -93,7 +93,7 @@ final class MembershipChange {
             return null;
         }
         if (!now.isJoint()) {
-            return isReady(now) ? Reconfiguration.join(now) : null;
+            return isReady(now) ? Reconfiguration.enterJoint(now) : null;
         }
         if (now.voters().containsKey(raft.selfId())) {
             return Reconfiguration.finish(now);
@@ -121,7 +121,7 @@ final class MembershipChange {
     }
 
     /** Whether a committed membership no longer has this leader as a voter. */
-    boolean isOver() {
+    boolean isLeaderRemoved() {
         Membership now = raft.membership();
         return !now.isJoint() && !now.voters().containsKey(raft.selfId()) && isSettled();
     }
@@ -150,7 +150,7 @@ final class MembershipChange {
             if (member.target() != MemberRole.VOTER && member.target() != MemberRole.WITNESS) {
                 continue;
             }
-            boolean current = entry.getKey() == raft.selfId() || replication.isCurrent(entry.getKey());
+            boolean current = entry.getKey() == raft.selfId() || replication.isCaughtUp(entry.getKey());
             if (member.role() == MemberRole.LEARNER && (!current || member.storeIncarnation() == 0)) {
                 return false;
             }

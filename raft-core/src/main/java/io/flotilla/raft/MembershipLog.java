@@ -70,7 +70,7 @@ final class MembershipLog {
      * Drops the memberships that were superseded at or below {@code index}, which is committed. Returns true if there
      * were any.
      */
-    boolean forgetTo(long index) {
+    boolean compactTo(long index) {
         int first = committedAt(index);
         if (first == 0) {
             return false;
@@ -89,7 +89,7 @@ final class MembershipLog {
     }
 
     /** The replicas that are in a retained older membership, but not in the current one. */
-    SortedSet<Long> left() {
+    SortedSet<Long> removedMembers() {
         SortedSet<Long> left = new TreeSet<>();
         entries.forEach(entry -> left.addAll(entry.membership().members().keySet()));
         left.removeAll(current().members().keySet());

@@ -25,7 +25,7 @@ final class Outbox {
     private final Update update = new Update();
     private final Durability durability;
     /** AfterPersist messages since the last flush. */
-    private final ArrayList<Message.AfterPersist> round = new ArrayList<>();
+    private final ArrayList<Message.AfterPersist> unflushed = new ArrayList<>();
     /** Messages that wait for the write of the term and vote. */
     private final ArrayDeque<Held> heldForTerm = new ArrayDeque<>(2);
     /** Messages that wait for the write that was newest when they were flushed. */
@@ -53,14 +53,14 @@ final class Outbox {
 
     /** Sends once the state that the message reveals is durable. Consecutive acknowledgements are merged. */
     void sendAfterPersist(Message.AfterPersist message) {
-        int last = round.size() - 1;
-        if (message instanceof ReplicateAck ack && last >= 0 && round.get(last) instanceof ReplicateAck before) {
+        int last = unflushed.size() - 1;
+        if (message instanceof ReplicateAck ack && last >= 0 && unflushed.get(last) instanceof ReplicateAck before) {
             if (before.to() == ack.to() && before.term() == ack.term()) {
-                round.set(last, before.matchIndex() > ack.matchIndex() ? before : ack);
+                unflushed.set(last, before.matchIndex() > ack.matchIndex() ? before : ack);
                 return;
             }
         }
-        round.add(message);
+        unflushed.add(message);
     }
 
     /** The number of messages that wait for a write. */
@@ -70,7 +70,7 @@ final class Outbox {
 
     /** Whether an AfterPersist message was added since the last {@link #flush}. */
     boolean hasMessagesAwaitingPersist() {
-        return !round.isEmpty();
+        return !unflushed.isEmpty();
     }
 
     /** Whether a held message can be sent now. */
@@ -85,8 +85,8 @@ final class Outbox {
     void flush(long term) {
         release(heldForTerm, term);
         release(heldForWrite, term);
-        for (int i = 0; i < round.size(); i++) {
-            Message.AfterPersist message = round.get(i);
+        for (int i = 0; i < unflushed.size(); i++) {
+            Message.AfterPersist message = unflushed.get(i);
             boolean aboutTerm = isAboutTerm(message);
             long write = aboutTerm ? durability.hardStateWrite() : durability.newest();
             if (durability.isDurable(write)) {
@@ -95,7 +95,7 @@ final class Outbox {
                 hold(aboutTerm ? heldForTerm : heldForWrite, new Held(message, write));
             }
         }
-        round.clear();
+        unflushed.clear();
     }
 
     private void release(ArrayDeque<Held> held, long term) {

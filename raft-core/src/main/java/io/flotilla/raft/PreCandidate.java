@@ -20,12 +20,12 @@ final class PreCandidate extends Contender {
     }
 
     @Override
-    void ask() {
+    void requestVotes() {
         Raft raft = raft();
         Replicas replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {
             if (i != replicas.self() && replicas.isVoter(i)) {
-                raft.election().ask(replicas.idAt(i));
+                raft.election().sendPreVote(replicas.idAt(i));
             }
         }
         decide(tally().count(raft.selfId(), true));
@@ -55,7 +55,7 @@ final class PreCandidate extends Contender {
         switch (result) {
             case WON -> {
                 if (!withdrawn) {
-                    raft().becomeCandidate(false).ask();
+                    raft().becomeCandidate(false).requestVotes();
                 }
             }
             case LOST -> raft().becomeFollower(raft().term(), 0);

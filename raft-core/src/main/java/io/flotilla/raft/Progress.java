@@ -48,10 +48,10 @@ final class Progress {
     private long sentCommit;
     /** Highest ReadIndex round answered. */
     private long readAnswered;
-    /** Whether the member has ever caught up, last at {@link #currentAtNs}. */
-    private boolean current;
+    /** Whether the member has ever caught up, last at {@link #caughtUpAtNs}. */
+    private boolean caughtUp;
 
-    private long currentAtNs;
+    private long caughtUpAtNs;
     /** When the member last responded in this term. */
     private long heardAtNs;
 
@@ -224,8 +224,8 @@ final class Progress {
 
     /** The member has the leader's last index, as of the last heartbeat. */
     void markCaughtUp(long nowNs) {
-        current = true;
-        currentAtNs = nowNs;
+        caughtUp = true;
+        caughtUpAtNs = nowNs;
         inSyncAtNs = nowNs;
     }
 
@@ -245,8 +245,8 @@ final class Progress {
         return inSyncAtNs - sinceNs >= 0 || isAliveByPulses(lastIndex);
     }
 
-    boolean isCurrentSince(long sinceNs) {
-        return current && currentAtNs - sinceNs >= 0;
+    boolean isCaughtUpSince(long sinceNs) {
+        return caughtUp && caughtUpAtNs - sinceNs >= 0;
     }
 
     /** A probe was sent. Pauses until its response. */
@@ -318,7 +318,7 @@ final class Progress {
     }
 
     /** Whether a rejection of {@code rejectedIndex} applies to the current attempt, and so is not stale. */
-    boolean isRefusalCurrent(long rejectedIndex) {
+    boolean isRejectionCurrent(long rejectedIndex) {
         return switch (state) {
             case PROBE -> rejectedIndex == next - 1 && rejectedIndex > match;
             case REPLICATE, READING -> rejectedIndex > match;

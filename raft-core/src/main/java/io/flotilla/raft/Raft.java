@@ -90,7 +90,7 @@ final class Raft {
         timer = new ElectionTimer(config.electionTimeoutNs(), random, nowNs);
         role = passiveRole();
         applyTo = log.applied();
-        Invariants.pointers(this);
+        Invariants.checkIndexOrder(this);
     }
 
     void step(Message message, long now) {
@@ -191,7 +191,7 @@ final class Raft {
         applyTo = log.applyTo();
         update().applyTo = applyTo;
         trimMemory();
-        Invariants.pointers(this);
+        Invariants.checkIndexOrder(this);
     }
 
     private void trimMemory() {
@@ -275,7 +275,7 @@ final class Raft {
     }
 
     /** Records a message from the leader of this term. */
-    void heardLeader(long from) {
+    void onLeaderContact(long from) {
         if (leaderId != from) {
             Invariants.check(leaderId == 0, "two leaders in one term: known, heard", leaderId, from);
             leaderId = from;

@@ -149,7 +149,7 @@ final class RaftLog {
                 "a membership is not alone in its block",
                 block.firstIndex(),
                 block.lastIndex());
-        memberships.forgetTo(commit);
+        memberships.compactTo(commit);
         try {
             Membership membership =
                     MembershipCodec.decode(cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength());
@@ -236,7 +236,7 @@ final class RaftLog {
         if (bounded >= firstIndex()) {
             terms.compactTo(bounded);
             compactTo = bounded;
-            membershipsChanged |= memberships.forgetTo(bounded);
+            membershipsChanged |= memberships.compactTo(bounded);
             memory.trim(applied, bounded + 1, Long.MAX_VALUE, applied, Long.MAX_VALUE);
         }
     }

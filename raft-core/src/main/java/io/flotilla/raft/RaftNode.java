@@ -400,7 +400,7 @@ public final class RaftNode {
     public void reportGauges(GaugeSink gauges) {
         gauges.add("promises_held", raft.outbox().held());
         gauges.add("log_bytes", raft.log().memory().neededBytes());
-        raft.role().tell(gauges);
+        raft.role().reportGauges(gauges);
     }
 
     private void clearTaken() {

@@ -7,7 +7,7 @@ package io.flotilla.raft;
  * preferred ones.
  */
 final class ReadVoters {
-    private static final boolean[] NOBODY = {};
+    private static final boolean[] NONE = {};
 
     /** One round in this many queries all voters, to compare their latency. */
     private static final int COMPARED_ONE_IN = 64;
@@ -34,9 +34,9 @@ final class ReadVoters {
     /** Whether the comparison began because the queried voters were late. */
     private boolean late;
     /** The quorum that answered before the preferred voters; empty for none. */
-    private boolean[] sooner = NOBODY;
+    private boolean[] faster = NONE;
 
-    private long soonerNs;
+    private long fasterNs;
     private int lost;
 
     ReadVoters(Raft raft, Replication replication) {
@@ -49,7 +49,7 @@ final class ReadVoters {
     /** Starts a round. If {@code all} is true, it queries all voters, and the fastest quorum confirms it. */
     void ask(long sequence, boolean all) {
         if (all) {
-            replication.askVoters(sequence, NOBODY);
+            replication.askVoters(sequence, NONE);
         } else if (sequence % COMPARED_ONE_IN == 0) {
             askAll(sequence, false);
         } else {
@@ -63,14 +63,14 @@ final class ReadVoters {
     }
 
     private void askAll(long sequence, boolean isLate) {
-        if (sooner.length > 0) {
-            asked = sooner; // the preferred voters never answered the last comparison
+        if (faster.length > 0) {
+            asked = faster; // the preferred voters never answered the last comparison
             lose();
         }
         late = isLate;
         compared = sequence;
         comparedAtNs = raft.nowNs();
-        replication.askVoters(sequence, NOBODY);
+        replication.askVoters(sequence, NONE);
     }
 
     /** True if others could answer the newest round as well. */
@@ -89,30 +89,30 @@ final class ReadVoters {
         }
         long tookNs = raft.nowNs() - comparedAtNs;
         if (!replication.haveAnswered(compared, preferred)) {
-            if (sooner.length == 0) {
-                sooner = replication.readQuorum(compared, 0);
-                soonerNs = tookNs;
-                asked = late ? sooner : asked;
+            if (faster.length == 0) {
+                faster = replication.readQuorum(compared, 0);
+                fasterNs = tookNs;
+                asked = late ? faster : asked;
             }
             return;
         }
         compared = 0;
-        if (sooner.length > 0 && tookNs > 2 * soonerNs + SLACK_NS) {
+        if (faster.length > 0 && tookNs > 2 * fasterNs + SLACK_NS) {
             lose();
         } else {
             lost = 0;
             asked = preferred;
-            sooner = NOBODY;
+            faster = NONE;
         }
     }
 
     private void lose() {
         if (++lost == MAX_LOST) {
-            preferred = sooner;
-            asked = sooner;
+            preferred = faster;
+            asked = faster;
             lost = 0;
         }
-        sooner = NOBODY;
+        faster = NONE;
     }
 
     /** Stops querying a member that is unreachable. */
@@ -123,7 +123,7 @@ final class ReadVoters {
     void onMembership() {
         preferred = replication.readQuorum(0, 0);
         asked = preferred;
-        sooner = NOBODY;
+        faster = NONE;
         compared = 0;
         lost = 0;
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Computes the successive memberships of a change by joint consensus (thesis §4.3). New members first catch up as learners (§4.2.1). {@link MembershipChange} decides when each entry is appended.
  *
  * <pre>
- *   {@link #begin}                 {@link #join}                   {@link #finish}
+ *   {@link #begin}                 {@link #enterJoint}                   {@link #finish}
  *   a b c, d learns  ────────▶  a b d beside a b c  ────────▶  a b d
  *   (c is to leave, d to vote)  (both majorities decide)       (c is notified)
  * </pre>
@@ -41,14 +41,14 @@ final class Reconfiguration {
                     stores.isLost(member) || isDemotedWithoutStore(member, target.get(member.hostId()), stores);
             MemberSpec spec = replaced ? null : missing.remove(member.hostId());
             if (spec != null) {
-                members.put(id, withStore(at(member, spec, stores), stores).withTarget(spec.role()));
+                members.put(id, withStore(withAddress(member, spec, stores), stores).withTarget(spec.role()));
             } else if (member.role() != MemberRole.LEARNER) {
                 members.put(id, member.withTarget(MemberRole.LEAVING));
             }
         });
         long highest = now.highestReplicaId();
         for (Map.Entry<String, MemberSpec> host : missing.entrySet()) {
-            Member fresh = at(Member.of(host.getKey(), MemberRole.LEARNER), host.getValue(), stores);
+            Member fresh = withAddress(Member.of(host.getKey(), MemberRole.LEARNER), host.getValue(), stores);
             members.put(
                     ++highest,
                     withStore(fresh, stores).withTarget(host.getValue().role()));
@@ -67,12 +67,12 @@ final class Reconfiguration {
     /**
      * Records the member's address, because a joining replica knows no addresses and may have to contact any member.
      */
-    private static Member at(Member member, MemberSpec spec, KnownStores hosts) {
+    private static Member withAddress(Member member, MemberSpec spec, KnownStores hosts) {
         String known = spec.address().isEmpty() ? hosts.addresses().get(member.hostId()) : null;
-        return known == null ? at(member, spec) : member.withAddress(known);
+        return known == null ? withAddress(member, spec) : member.withAddress(known);
     }
 
-    private static Member at(Member member, MemberSpec spec) {
+    private static Member withAddress(Member member, MemberSpec spec) {
         return spec.address().isEmpty() ? member : member.withAddress(spec.address());
     }
 
@@ -95,7 +95,7 @@ final class Reconfiguration {
     }
 
     /** The joint entry: every member gets its target role, and the previous voters form the outgoing configuration. */
-    static Membership join(Membership now) {
+    static Membership enterJoint(Membership now) {
         SortedMap<Long, Member> members = new TreeMap<>();
         now.members().forEach((id, member) -> members.put(id, member.withRole(member.target())));
         TreeSet<Long> outgoing = new TreeSet<>(now.voters().keySet());
@@ -116,7 +116,7 @@ final class Reconfiguration {
 
     /** What {@code now} will be when its change is over. */
     static Membership outcome(Membership now) {
-        return now.isChanging() ? finish(now.isJoint() ? now : join(now)) : now;
+        return now.isChanging() ? finish(now.isJoint() ? now : enterJoint(now)) : now;
     }
 
     /** Whether {@code now} matches {@code target}, or will once its pending change completes. */
@@ -129,7 +129,7 @@ final class Reconfiguration {
             MemberSpec spec = missing.remove(member.hostId());
             if (spec == null
                     || spec.role() != member.target()
-                    || !at(member, spec).equals(member)
+                    || !withAddress(member, spec).equals(member)
                     || stores.isLost(member)) {
                 return false;
             }

@@ -26,7 +26,7 @@ final class Replication {
     /** The last index when the last heartbeats were sent. A member that has reached it counts as caught up. */
     private long lastIndexAtHeartbeat = Long.MAX_VALUE;
 
-    private long markNs;
+    private long lastIndexRecordedNs;
     /** The current membership. The arrays below are indexed by position in it. */
     private Replicas replicas;
     /** Null at this replica's position. */
@@ -45,7 +45,7 @@ final class Replication {
     Replication(Raft raft) {
         this.raft = raft;
         log = raft.log();
-        markNs = raft.nowNs();
+        lastIndexRecordedNs = raft.nowNs();
         replicas = raft.replicas();
         track();
         updateCommittedMembers();
@@ -118,7 +118,7 @@ final class Replication {
 
     /** Marks a member as active and returns its progress; null for a non-member. */
     @Nullable
-    Progress heard(long id) {
+    Progress markActive(long id) {
         int position = replicas.positionOf(id);
         Progress progress = position < 0 ? null : progresses[position];
         if (progress == null) {
@@ -129,15 +129,15 @@ final class Replication {
         return progress;
     }
 
-    private void moveMark() {
+    private void recordLastIndex() {
         lastIndexAtHeartbeat = log.lastIndex();
-        markNs = raft.nowNs();
+        lastIndexRecordedNs = raft.nowNs();
     }
 
     /** Marks a responding member as caught up if it has reached {@link #lastIndexAtHeartbeat}. */
-    void noteCurrent(Progress progress) {
-        if (raft.nowNs() - markNs > raft.config().electionTimeoutNs() / 2) {
-            moveMark(); // supporting members get no heartbeats
+    void noteCaughtUp(Progress progress) {
+        if (raft.nowNs() - lastIndexRecordedNs > raft.config().electionTimeoutNs() / 2) {
+            recordLastIndex(); // supporting members get no heartbeats
         }
         if (progress.match() >= lastIndexAtHeartbeat) {
             progress.markCaughtUp(raft.nowNs());
@@ -145,15 +145,15 @@ final class Replication {
     }
 
     /** Whether a member was caught up within the last election timeout, and is not restoring a snapshot. */
-    boolean isCurrent(long id) {
+    boolean isCaughtUp(long id) {
         Progress progress = progress(id);
         return progress != null
                 && !progress.isRestoring()
-                && progress.isCurrentSince(raft.nowNs() - raft.config().electionTimeoutNs());
+                && progress.isCaughtUpSince(raft.nowNs() - raft.config().electionTimeoutNs());
     }
 
     /** Whether a quorum, counting this replica, has been active since the last call. */
-    boolean wasQuorumHeard() {
+    boolean checkQuorumActive() {
         if (replicas.self() >= 0) {
             active[replicas.self()] = true;
         }
@@ -167,13 +167,13 @@ final class Replication {
     }
 
     /** Only new answers count for check-quorum. */
-    void forgetAnswers() {
+    void resetActive() {
         java.util.Arrays.fill(active, false);
     }
 
     /** Excludes the time of a suspension from the members' timeouts. */
     void resume(long suspendedNs) {
-        forgetAnswers();
+        resetActive();
         for (Progress progress : progresses) {
             if (progress != null) {
                 progress.shiftTimers(suspendedNs, raft.nowNs());
@@ -200,7 +200,7 @@ final class Replication {
     }
 
     /** Lowest index that is durable on every member. */
-    long matchOfAll() {
+    long minMatchIndex() {
         long lowest = log.durableIndex();
         for (Progress progress : progresses) {
             if (progress != null) {
@@ -279,7 +279,7 @@ final class Replication {
      * Reports the messages in flight to responsive members. The windows of other members never drain, so they are left
      * out.
      */
-    void tell(GaugeSink gauges) {
+    void reportGauges(GaugeSink gauges) {
         for (Progress progress : progresses) {
             if (progress != null
                     && raft.nowNs() - progress.heardAtNs() < raft.config().electionTimeoutNs()) {
@@ -291,7 +291,7 @@ final class Replication {
 
     /** Sends a round of heartbeats: to all members, or only to those that need one. */
     void heartbeats(long readSequence, boolean toAll) {
-        moveMark();
+        recordLastIndex();
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
             if (progress != null && mayContact(i) && (toAll || progress.needsRounds())) {
@@ -389,9 +389,9 @@ final class Replication {
     }
 
     /** Handles a rejected append by probing further back, skipping whole terms (thesis §3.5, last paragraph). */
-    void refused(ReplicateReject message) {
-        Progress progress = heard(message.from());
-        if (progress == null || !progress.isRefusalCurrent(message.rejectedIndex())) {
+    void onRejected(ReplicateReject message) {
+        Progress progress = markActive(message.from());
+        if (progress == null || !progress.isRejectionCurrent(message.rejectedIndex())) {
             raft.ignore(message, "stale rejection");
             return;
         }
@@ -437,7 +437,7 @@ final class Replication {
                 replicate(progress, blocks, bytes);
                 blocks = new ArrayList<>();
                 bytes = 0;
-                if (!progress.inflights().hasRoom()) {
+                if (!progress.inflights().hasCapacity()) {
                     // The rest is read again once the window has space.
                     break;
                 }
@@ -489,10 +489,10 @@ final class Replication {
         }
         while (progress.state() == Progress.State.REPLICATE
                 && progress.next() <= sendLimit(progress)
-                && progress.inflights().hasRoom()) {
+                && progress.inflights().hasCapacity()) {
             // A partly compacted block stays in memory whole, but the term before it may no longer be known.
             if (progress.next() < log.memory().firstIndex() || progress.next() < log.firstIndex()) {
-                readOrGiveUp(progress);
+                readOrRequireSnapshot(progress);
             } else {
                 cutFrom(progress.next());
                 replicate(progress, cut, cutBytes);
@@ -516,7 +516,7 @@ final class Replication {
         progress.probed();
     }
 
-    private void readOrGiveUp(Progress progress) {
+    private void readOrRequireSnapshot(Progress progress) {
         if (progress.next() < log.firstIndex()) {
             progress.needsSnapshot();
             return;

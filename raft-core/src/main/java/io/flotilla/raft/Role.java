@@ -46,7 +46,7 @@ abstract class Role {
     abstract void onRead(long readId, int callers);
 
     /** Reports the gauges that are specific to this role. */
-    void tell(GaugeSink gauges) {}
+    void reportGauges(GaugeSink gauges) {}
 
     void onReplicateAck(ReplicateAck message) {
         raft.ignore(message, "not the leader");

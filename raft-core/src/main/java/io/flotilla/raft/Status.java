@@ -14,7 +14,7 @@ final class Status {
         if (role instanceof Contender contender) {
             return (role.kind() == RoleKind.CANDIDATE ? "requesting votes" : "requesting pre-votes") + " in term "
                     + raft.term() + "; no majority: no answer from replicas "
-                    + contender.tally().silent();
+                    + contender.tally().missingVoters();
         }
         if (!raft.canCampaign()
                 && role.kind() != RoleKind.LEARNER

@@ -28,7 +28,7 @@ final class Tally {
     }
 
     /** The ids of the voters that have not responded, separated by commas. */
-    String silent() {
+    String missingVoters() {
         StringBuilder silent = new StringBuilder();
         for (int i = 0; i < votes.length; i++) {
             if (votes[i] == Vote.UNKNOWN && replicas.isVoter(i)) {

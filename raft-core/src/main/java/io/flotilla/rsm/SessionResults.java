@@ -58,7 +58,7 @@ final class SessionResults {
             sweep();
             charge(dataBytes);
         }
-        if (data != null && !makeRoom(data.length)) {
+        if (data != null && !reserveOrEvict(data.length)) {
             return;
         }
         int row = size * FIELDS;
@@ -73,7 +73,7 @@ final class SessionResults {
     }
 
     /** Reserves memory for new data. If the host has none left, evicts this replica's oldest data. */
-    private boolean makeRoom(int length) {
+    private boolean reserveOrEvict(int length) {
         if (charge(dataBytes + length)) {
             return true;
         }

@@ -84,7 +84,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     public NewFile create(String name) throws IOException {
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory);
-            flushNames(directory.toAbsolutePath().getParent());
+            syncDirectory(directory.toAbsolutePath().getParent());
         }
         return new Writing(directory.resolve(name));
     }
@@ -100,7 +100,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     }
 
     /** Syncs a directory. Does nothing for null, the parent of the root. */
-    private static void flushNames(@Nullable Path names) throws IOException {
+    private static void syncDirectory(@Nullable Path names) throws IOException {
         if (names != null) {
             // This channel ignores interrupts. Later calls rely on the sync and do not repeat it.
             try (AsynchronousFileChannel entries = AsynchronousFileChannel.open(names, StandardOpenOption.READ)) {
@@ -154,7 +154,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
             channel.force(true);
             channel.close();
             Files.move(unfinished, finished, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            flushNames(finished.getParent());
+            syncDirectory(finished.getParent());
         }
 
         @Override

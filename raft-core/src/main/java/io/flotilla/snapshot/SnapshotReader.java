@@ -39,7 +39,7 @@ public final class SnapshotReader {
         if (!Arrays.equals(magic, SnapshotWriter.MAGIC)) {
             throw new CorruptSnapshotException("the file is not a snapshot: wrong magic number");
         }
-        int version = number();
+        int version = readInt();
         if (version != SnapshotWriter.VERSION) {
             throw new CorruptSnapshotException(
                     "version must be " + SnapshotWriter.VERSION + ", found " + version + "; a newer release wrote it");
@@ -64,7 +64,7 @@ public final class SnapshotReader {
         for (long at = 0; at < body; ) {
             int read = file.read(at, buffer, 0, (int) Math.min(buffer.length, body - at));
             if (read <= 0) {
-                throw cutOff(at);
+                throw truncatedAt(at);
             }
             crc.update(buffer, 0, read);
             at += read;
@@ -95,7 +95,7 @@ public final class SnapshotReader {
         }
         int read = file.read(stateStart + offset, target, 0, (int) Math.min(left, target.length));
         if (read <= 0) {
-            throw cutOff(stateStart + offset);
+            throw truncatedAt(stateStart + offset);
         }
         return read;
     }
@@ -132,7 +132,7 @@ public final class SnapshotReader {
     }
 
     private void skipSection() throws IOException {
-        for (int length = number(); length != 0; length = number()) {
+        for (int length = readInt(); length != 0; length = readInt()) {
             position += Integer.BYTES + checkedLength(length);
         }
     }
@@ -148,12 +148,12 @@ public final class SnapshotReader {
     /** The next block; null at the end of its section. */
     private byte @Nullable [] block() throws IOException {
         long start = position;
-        int length = number();
+        int length = readInt();
         if (length == 0) {
             return null;
         }
         checkedLength(length);
-        int sum = number();
+        int sum = readInt();
         byte[] block = bytes(length);
         CRC32C crc = new CRC32C();
         crc.update(block, 0, length);
@@ -172,7 +172,7 @@ public final class SnapshotReader {
         return length;
     }
 
-    private int number() throws IOException {
+    private int readInt() throws IOException {
         return ByteBuffer.wrap(bytes(Integer.BYTES))
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .getInt();
@@ -180,14 +180,14 @@ public final class SnapshotReader {
 
     private byte[] bytes(int length) throws IOException {
         if (length > file.length() - position) {
-            throw cutOff(file.length());
+            throw truncatedAt(file.length());
         }
         byte[] bytes = new byte[length];
         int filled = 0;
         while (filled < length) {
             int read = file.read(position + filled, bytes, filled, length - filled);
             if (read <= 0) {
-                throw cutOff(position + filled);
+                throw truncatedAt(position + filled);
             }
             filled += read;
         }
@@ -195,7 +195,7 @@ public final class SnapshotReader {
         return bytes;
     }
 
-    private static CorruptSnapshotException cutOff(long at) {
+    private static CorruptSnapshotException truncatedAt(long at) {
         return new CorruptSnapshotException("the snapshot is truncated at byte " + at);
     }
 

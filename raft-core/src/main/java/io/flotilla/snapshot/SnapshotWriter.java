@@ -76,7 +76,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     @Override
     public void write(int value) throws IOException {
         if (filled == block.length) {
-            makeRoom();
+            growOrFlush();
         }
         block[filled++] = (byte) value;
     }
@@ -87,7 +87,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
         int left = count;
         while (left > 0) {
             if (filled == block.length) {
-                makeRoom();
+                growOrFlush();
             }
             int part = Math.min(left, block.length - filled);
             System.arraycopy(bytes, from, block, filled, part);
@@ -160,7 +160,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
         putInt(0);
     }
 
-    private void makeRoom() throws IOException {
+    private void growOrFlush() throws IOException {
         if (block.length < MAX_BLOCK_BYTES) {
             block = Arrays.copyOf(block, Math.min(MAX_BLOCK_BYTES, 4 * block.length));
         } else {

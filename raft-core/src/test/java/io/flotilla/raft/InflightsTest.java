@@ -40,7 +40,7 @@ class InflightsTest {
                 assertThat(window.count()).isEqualTo(twin.size());
                 assertThat(window.bytes()).isEqualTo(bytes);
                 assertThat(window.isEmpty()).isEqualTo(twin.isEmpty());
-                assertThat(window.hasRoom()).isEqualTo(twin.size() < MAX_MESSAGES && bytes < MAX_BYTES);
+                assertThat(window.hasCapacity()).isEqualTo(twin.size() < MAX_MESSAGES && bytes < MAX_BYTES);
             }
         }
     }
@@ -49,15 +49,15 @@ class InflightsTest {
     void aWindowIsFullAtExactlyItsLimits() {
         Inflights byMessages = new Inflights(2, 1_000);
         byMessages.add(1, 1);
-        assertThat(byMessages.hasRoom()).isTrue();
+        assertThat(byMessages.hasCapacity()).isTrue();
         byMessages.add(2, 1);
-        assertThat(byMessages.hasRoom()).isFalse();
+        assertThat(byMessages.hasCapacity()).isFalse();
         Inflights byBytes = new Inflights(100, 10);
         byBytes.add(1, 9);
-        assertThat(byBytes.hasRoom()).isTrue();
+        assertThat(byBytes.hasCapacity()).isTrue();
         byBytes.add(2, 1);
-        assertThat(byBytes.hasRoom()).isFalse();
+        assertThat(byBytes.hasCapacity()).isFalse();
         byBytes.freeTo(1);
-        assertThat(byBytes.hasRoom()).isTrue();
+        assertThat(byBytes.hasCapacity()).isTrue();
     }
 }

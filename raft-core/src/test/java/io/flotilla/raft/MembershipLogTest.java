@@ -166,8 +166,8 @@ class MembershipLogTest {
         assertThat(log.committed(4).membership()).isEqualTo(THREE);
         assertThat(log.committed(5).membership()).isEqualTo(FIVE);
         assertThat(log.mayLead(4, 4)).as("a voter of the newest").isTrue();
-        assertThat(log.forgetTo(4)).isFalse();
-        assertThat(log.forgetTo(5)).isTrue();
+        assertThat(log.compactTo(4)).isFalse();
+        assertThat(log.compactTo(5)).isTrue();
         assertThat(log.entries()).hasSize(1);
         assertThat(log.truncateFrom(6)).isFalse();
         assertThatExceptionOfType(ProtocolError.class).isThrownBy(() -> log.truncateFrom(5));

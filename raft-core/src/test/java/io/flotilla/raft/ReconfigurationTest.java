@@ -66,7 +66,7 @@ class ReconfigurationTest {
     void theOutcomeOfAChangeIsKnownFromItsFirstEntryOn() {
         Membership before = ProtocolCluster.membership(3, 0);
         Membership begun = Reconfiguration.begin(before, voters(1, 2, 4), stores(1, 2, 3, 4));
-        Membership joint = Reconfiguration.join(begun);
+        Membership joint = Reconfiguration.enterJoint(begun);
         Membership after = Reconfiguration.finish(joint);
         assertThat(after.voters()).containsOnlyKeys(1L, 2L, 4L);
         assertThat(List.of(begun, joint, after))

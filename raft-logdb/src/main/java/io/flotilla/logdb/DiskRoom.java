@@ -46,7 +46,7 @@ public final class DiskRoom {
 
     /** The same check for a failed write through the JDK. */
     boolean isMissing(IOException failure) {
-        return note(SystemErrors.isNoRoom(failure) || isUsedUp());
+        return note(SystemErrors.isOutOfSpace(failure) || isUsedUp());
     }
 
     private boolean note(boolean missing) {
@@ -67,7 +67,7 @@ public final class DiskRoom {
             probe.write(new byte[RUN_BYTES]);
             return false;
         } catch (IOException e) {
-            return SystemErrors.isNoRoom(e);
+            return SystemErrors.isOutOfSpace(e);
         }
     }
 }

@@ -34,17 +34,17 @@ final class InPlaceWrites {
      * Applies to files created in {@code directory} from now on. Does nothing on other file systems, and ignores a
      * refusal.
      */
-    static void ask(Path directory) throws IOException {
+    static void enable(Path directory) throws IOException {
         if (StoreDisk.isCopyOnWrite(directory)) {
             try {
-                ask(LibraryLoader.create(CLibrary.class).load("c"), directory.toString());
+                enable(LibraryLoader.create(CLibrary.class).load("c"), directory.toString());
             } catch (LinkageError e) {
                 // the C library has another name on this system
             }
         }
     }
 
-    private static void ask(CLibrary c, String directory) {
+    private static void enable(CLibrary c, String directory) {
         int file = c.open(directory, READ_ONLY);
         if (file < 0) {
             return;

@@ -80,7 +80,7 @@ public final class LmdbLogDb {
         }
         StoreDirectory opened = StoreDirectory.open(directory);
         OrderedStore store = null;
-        WalFiles files = new DiskCommitFiles(opened.path(), limits.fileBytes());
+        WalFiles files = new DiskWalFiles(opened.path(), limits.fileBytes());
         try {
             store = new LmdbStore(opened.path(), mapBytes);
             store = WalStore.open(store, files, new BackgroundThread("flotilla-log-taker"), limits);

@@ -173,7 +173,7 @@ final class LmdbStore implements OrderedStore {
     }
 
     @Override
-    public int room(int keyLength, int valueLength) {
+    public int diskBytes(int keyLength, int valueLength) {
         int node = NODE_HEAD + keyLength;
         boolean inline = node + valueLength <= (pageBytes - PAGE_HEAD) / 2 - 2;
         if (inline) {

@@ -42,11 +42,11 @@ public final class NewEnvironment {
         if (!Files.exists(directory.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
             make(directory, name, mode);
         }
-        flushNames(directory);
+        syncDirectories(directory);
     }
 
     private static void make(Path directory, String name, int mode) throws IOException {
-        InPlaceWrites.ask(directory);
+        InPlaceWrites.enable(directory);
         Path unfinished = directory.resolve(UNFINISHED);
         Files.deleteIfExists(unfinished);
         try (Env<DirectBuffer> env = Env.create(DirectBufferProxy.PROXY_DB)
@@ -58,7 +58,7 @@ public final class NewEnvironment {
     }
 
     /** Syncs the directory and its ancestors in the same file system, which may be new too. */
-    private static void flushNames(Path directory) throws IOException {
+    private static void syncDirectories(Path directory) throws IOException {
         Path here = directory.toAbsolutePath();
         FileStore disk = Files.getFileStore(here);
         while (here != null && Files.getFileStore(here).equals(disk)) {

@@ -43,14 +43,14 @@ public final class ReaderSlots {
         LmdbLibrary.load();
         int bytes = HEAD_BYTES + count * SLOT_BYTES;
         Path slots = directory.resolve(FILE);
-        boolean inUse = Files.isRegularFile(slots, LinkOption.NOFOLLOW_LINKS) && !writeAnew(slots, bytes);
+        boolean inUse = Files.isRegularFile(slots, LinkOption.NOFOLLOW_LINKS) && !zeroFill(slots, bytes);
         if (!inUse && StoreDisk.isCopyOnWrite(directory)) {
             slots = inMemory(directory);
         } else if (SlotsInMemory.isLink(slots, SlotsInMemory.MEMORY)) {
             // The directory was copied from btrfs. The link dangles, or points to the original's reader table.
             Files.delete(slots);
         }
-        if (inUse || !writeAnew(slots, bytes)) {
+        if (inUse || !zeroFill(slots, bytes)) {
             clear(directory);
         }
     }
@@ -87,7 +87,7 @@ public final class ReaderSlots {
      * Fills the file with zeros. Returns false if another process has it open, and so holds LMDB's lock on the first
      * byte.
      */
-    private static boolean writeAnew(Path path, int bytes) throws IOException {
+    private static boolean zeroFill(Path path, int bytes) throws IOException {
         try (FileChannel file = FileChannel.open(
                         path,
                         Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS),

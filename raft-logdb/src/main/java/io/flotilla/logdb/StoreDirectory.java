@@ -74,9 +74,9 @@ final class StoreDirectory {
                 path.resolve(ReaderSlots.FILE),
                 path.resolve(LOCK),
                 path.resolve(NewEnvironment.UNFINISHED),
-                path.resolve(DiskCommitFiles.NAMES.get(0)),
-                path.resolve(DiskCommitFiles.NAMES.get(1)),
-                path.resolve(DiskCommitFiles.UNFINISHED))) {
+                path.resolve(DiskWalFiles.NAMES.get(0)),
+                path.resolve(DiskWalFiles.NAMES.get(1)),
+                path.resolve(DiskWalFiles.UNFINISHED))) {
             if (Files.isSymbolicLink(each) && !SlotsInMemory.isLink(each, SlotsInMemory.MEMORY)) {
                 throw new LogDbException(
                         Reason.UNUSABLE,

@@ -15,7 +15,7 @@ final class SystemErrors {
 
     private static final int ENOSPC = 28;
 
-    private static final int MAX_WORDS_BYTES = 1024;
+    private static final int MAX_MESSAGE_BYTES = 1024;
 
     /** Public so that JNR can implement it. */
     public interface CLibrary {
@@ -34,20 +34,20 @@ final class SystemErrors {
     static boolean is(IOException failure, int number) {
         try {
             String actual = failure instanceof FileSystemException e ? e.getReason() : failure.getMessage();
-            return words(number).equals(actual);
+            return message(number).equals(actual);
         } catch (LinkageError e) {
             return false; // the C library has another name, so the failure stays unclassified
         }
     }
 
     /** Whether the failure means a full disk or an exceeded quota. */
-    static boolean isNoRoom(IOException failure) {
+    static boolean isOutOfSpace(IOException failure) {
         return is(failure, ENOSPC) || is(failure, EDQUOT);
     }
 
     /** The JDK's exception message for this errno. */
-    static String words(int number) {
+    static String message(int number) {
         Charset encoding = Charset.forName(System.getProperty("native.encoding"));
-        return Loaded.C.strerror(number).getString(0, MAX_WORDS_BYTES, encoding);
+        return Loaded.C.strerror(number).getString(0, MAX_MESSAGE_BYTES, encoding);
     }
 }

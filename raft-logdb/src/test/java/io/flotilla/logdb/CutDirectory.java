@@ -60,7 +60,7 @@ final class CutDirectory {
         files.forEach((name, file) -> {
             boolean lost = loss != Loss.NONE
                     && newNames.contains(name)
-                    && DiskCommitFiles.NAMES.contains(name)
+                    && DiskWalFiles.NAMES.contains(name)
                     && random.nextBoolean();
             if (!lost) {
                 image.put(name, file.image(loss, random));

@@ -35,7 +35,7 @@ final class SavingChild {
         long end = Long.parseLong(arguments[1]);
         WalStore.Limits usual = WalStore.Limits.DEFAULT;
         WalStore.Limits limits = new WalStore.Limits(
-                Integer.parseInt(arguments[2]), usual.fileBytes(), usual.smallBytes(), usual.takenBytes());
+                Integer.parseInt(arguments[2]), usual.fileBytes(), usual.smallBytes(), usual.checkpointBytes());
         Compactor.Effort effort = new Compactor.Effort(0, 8_000);
         try (LogDb db = LmdbLogDb.open(Path.of(arguments[0]), LmdbStore.MAP_BYTES, effort, limits)) {
             for (long n = number(db) + 1; n <= end; n++) {

@@ -30,7 +30,7 @@ final class SeriesChild {
         BatchSeries series = BatchSeries.parse(arguments[1]);
         int last = Integer.parseInt(arguments[2]);
         WalStore.Limits limits = new WalStore.Limits(
-                Integer.parseInt(arguments[3]), LIMITS.fileBytes(), LIMITS.smallBytes(), LIMITS.takenBytes());
+                Integer.parseInt(arguments[3]), LIMITS.fileBytes(), LIMITS.smallBytes(), LIMITS.checkpointBytes());
         LogDb db = open(directory, limits);
         for (int n = BatchSeries.numberIn(db) + 1; n <= last; n++) {
             db.save(series.batch(n));

@@ -26,9 +26,9 @@ final class StoreTrace {
     private static final Set<String> FILES = Set.of(
             "data.mdb",
             NewEnvironment.UNFINISHED,
-            DiskCommitFiles.NAMES.get(0),
-            DiskCommitFiles.NAMES.get(1),
-            DiskCommitFiles.UNFINISHED);
+            DiskWalFiles.NAMES.get(0),
+            DiskWalFiles.NAMES.get(1),
+            DiskWalFiles.UNFINISHED);
     private static final Pattern SAID = Pattern.compile("(saved|opened) (\\d+)\n?");
 
     private final Path store;

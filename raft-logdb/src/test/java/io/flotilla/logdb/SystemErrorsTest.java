@@ -25,7 +25,7 @@ class SystemErrorsTest {
         assumeTrue(Files.isWritable(FULL), "this system has no " + FULL);
         try (FileChannel full = FileChannel.open(FULL, StandardOpenOption.WRITE)) {
             IOException failure = catchThrowableOfType(IOException.class, () -> full.write(ByteBuffer.allocate(1)));
-            assertThat(failure).hasMessage(SystemErrors.words(ENOSPC));
+            assertThat(failure).hasMessage(SystemErrors.message(ENOSPC));
             assertThat(SystemErrors.is(failure, ENOSPC)).isTrue();
             assertThat(SystemErrors.is(failure, SystemErrors.EDQUOT)).isFalse();
         }
@@ -33,7 +33,7 @@ class SystemErrorsTest {
 
     @Test
     void aQuotaIsKnownByItsWords() {
-        String words = SystemErrors.words(SystemErrors.EDQUOT);
+        String words = SystemErrors.message(SystemErrors.EDQUOT);
         assertThat(SystemErrors.is(new IOException(words), SystemErrors.EDQUOT)).isTrue();
         assertThat(SystemErrors.is(new FileSystemException("a new file", null, words), SystemErrors.EDQUOT))
                 .isTrue();

@@ -47,7 +47,7 @@ final class Acceptor {
         InboundHandler handler = new InboundHandler(context, tls != null, inbound, remote);
         if (!inbound.admit(handler)) {
             context.stats.count(CloseReason.TOO_MANY);
-            context.quietLog.warn("too many connections: one from " + remote.getHostAddress() + " was refused");
+            context.rateLimitedLog.warn("too many connections: one from " + remote.getHostAddress() + " was refused");
             unwatched(channel.close());
             return;
         }
@@ -68,8 +68,8 @@ final class Acceptor {
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             context.stats.count(CloseReason.IO);
-            context.quietLog.warn(
-                    "accepting connections failed; retrying in one second: " + ConnectionHandler.words(cause));
+            context.rateLimitedLog.warn(
+                    "accepting connections failed; retrying in one second: " + ConnectionHandler.messageOf(cause));
             ctx.fireExceptionCaught(cause);
         }
     }

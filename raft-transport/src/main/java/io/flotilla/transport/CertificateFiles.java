@@ -60,7 +60,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
             X509Certificate[] chain = Pem.certificates(certificate);
             Instant end = end(files.certificate(), chain, now);
             PrivateKey secret = Pem.key(key);
-            if (!belongs(secret, chain[0].getPublicKey())) {
+            if (!keyMatches(secret, chain[0].getPublicKey())) {
                 throw new TransportException(
                         "tls.key " + files.key() + " is not the key of the certificate in " + files.certificate()
                                 + " (of " + chain[0].getSubjectX500Principal() + ", which expires at " + end
@@ -139,7 +139,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
     }
 
     /** Tests the key pair with a signature. Returns true for key algorithms that cannot be tested. */
-    private static boolean belongs(PrivateKey key, PublicKey certified) throws GeneralSecurityException {
+    private static boolean keyMatches(PrivateKey key, PublicKey certified) throws GeneralSecurityException {
         String algorithm = switch (certified.getAlgorithm()) {
             case "RSA" -> "SHA256withRSA";
             case "EC" -> "SHA256withECDSA";

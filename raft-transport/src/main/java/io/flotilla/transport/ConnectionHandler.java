@@ -35,7 +35,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     private boolean accepted;
     private boolean delivered;
     /** Whether data has arrived since this flag was last reset. */
-    private boolean heard;
+    private boolean received;
 
     private boolean partialKnown;
     private long partialSinceNs;
@@ -144,7 +144,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
             if (done.isSuccess()) {
                 guarded(() -> secured(active));
             } else {
-                close(CloseReason.TLS, "TLS: " + words(done.cause()));
+                close(CloseReason.TLS, "TLS: " + messageOf(done.cause()));
             }
         }
     }
@@ -154,7 +154,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
             SslHandler handler = active.pipeline().get(SslHandler.class);
             certifiedHostId = PeerCertificate.hostId(handler.engine().getSession(), context.deployment);
         } catch (SSLPeerUnverifiedException e) {
-            refuse(Reason.CERTIFICATE, words(e));
+            refuse(Reason.CERTIFICATE, messageOf(e));
             return;
         }
         secured = true;
@@ -164,14 +164,14 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     @Override
     public final void channelRead(ChannelHandlerContext active, Object message) {
         ByteBuf in = (ByteBuf) message;
-        heard = true;
+        received = true;
         try {
             if (closing == null && assembler != null) {
                 assembler.read(in);
                 notePartial(assembler);
             }
         } catch (BadFrameException e) {
-            close(CloseReason.BAD_FRAME, words(e));
+            close(CloseReason.BAD_FRAME, messageOf(e));
         } catch (Throwable e) {
             internal(e);
         } finally {
@@ -180,9 +180,9 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     }
 
     /** Whether data has arrived since the last call. */
-    final boolean takeHeard() {
-        boolean was = heard;
-        heard = false;
+    final boolean getAndClearReceived() {
+        boolean was = received;
+        received = false;
         return was;
     }
 
@@ -211,7 +211,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         try {
             onHandshakeFrame(type, buffer, offset, length);
         } catch (HandshakeRefusedException e) {
-            refuse(e.reason(), words(e));
+            refuse(e.reason(), messageOf(e));
         }
     }
 
@@ -246,9 +246,9 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     @Override
     public final void exceptionCaught(ChannelHandlerContext active, Throwable cause) {
         if (cause instanceof SSLException || cause.getCause() instanceof SSLException) {
-            close(CloseReason.TLS, "TLS: " + words(cause));
+            close(CloseReason.TLS, "TLS: " + messageOf(cause));
         } else if (cause instanceof IOException) {
-            close(CloseReason.IO, words(cause));
+            close(CloseReason.IO, messageOf(cause));
         } else {
             internal(cause);
         }
@@ -265,11 +265,11 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
 
     private void internal(Throwable cause) {
         if (cause instanceof OutOfMemoryError) {
-            close(CloseReason.NO_MEMORY, "out of memory: " + words(cause));
+            close(CloseReason.NO_MEMORY, "out of memory: " + messageOf(cause));
             return;
         }
         context.internalError(describe(), cause);
-        close(CloseReason.INTERNAL, "internal error: " + words(cause));
+        close(CloseReason.INTERNAL, "internal error: " + messageOf(cause));
     }
 
     private boolean begin(CloseReason reason, String problem) {
@@ -279,7 +279,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         closing = reason;
         context.stats.count(reason);
         if (context.warrantsWarning(reason)) {
-            context.quietLog.warn(describe() + ": " + problem);
+            context.rateLimitedLog.warn(describe() + ": " + problem);
         }
         try {
             onClosed(reason, problem);
@@ -289,7 +289,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return true;
     }
 
-    static String words(@Nullable Throwable cause) {
+    static String messageOf(@Nullable Throwable cause) {
         if (cause == null) {
             return "unknown";
         }

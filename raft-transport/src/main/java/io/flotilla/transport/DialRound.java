@@ -81,7 +81,7 @@ final class DialRound {
     }
 
     /** Describes the failed attempts. */
-    String words() {
+    String describeFailures() {
         return String.join("; ", problems);
     }
 }

@@ -84,9 +84,9 @@ final class Dialler implements AutoCloseable {
                 try {
                     found = List.of(resolver.lookUp(address.host()));
                 } catch (UnknownHostException | SecurityException e) {
-                    problem = ConnectionHandler.words(e);
+                    problem = ConnectionHandler.messageOf(e);
                 }
-                tell(loop, whenDone, found, problem);
+                deliver(loop, whenDone, found, problem);
             });
         } catch (RejectedExecutionException e) {
             whenDone.done(List.of(), "too many pending DNS lookups");
@@ -119,7 +119,7 @@ final class Dialler implements AutoCloseable {
         lookups.shutdownNow();
     }
 
-    private static void tell(EventLoop loop, Resolved whenDone, List<InetAddress> found, String problem) {
+    private static void deliver(EventLoop loop, Resolved whenDone, List<InetAddress> found, String problem) {
         try {
             loop.execute(() -> whenDone.done(found, problem));
         } catch (RejectedExecutionException e) {

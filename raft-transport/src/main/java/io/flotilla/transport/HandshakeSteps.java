@@ -74,7 +74,7 @@ final class HandshakeSteps implements AutoCloseable {
                     .addLast(connection);
         }
         if (!busy) {
-            goOn();
+            scheduleNext();
         }
     }
 
@@ -87,7 +87,7 @@ final class HandshakeSteps implements AutoCloseable {
         }
     }
 
-    private synchronized void goOn() {
+    private synchronized void scheduleNext() {
         busy = !thread.isShutdown() && !(dialled.isEmpty() && accepted.isEmpty());
         if (busy) {
             thread.execute(this::runNext);
@@ -101,7 +101,7 @@ final class HandshakeSteps implements AutoCloseable {
                 next.step.run();
             }
         } finally {
-            goOn();
+            scheduleNext();
         }
     }
 

@@ -37,7 +37,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
     private static final int ENDED = 4;
 
     /** Consecutive iterations before the loop polls the network again. */
-    private static final int MAX_TURNS = 4;
+    private static final int MAX_ITERATIONS = 4;
 
     /** The minimum timer delay, so that a deadline that stays in the past does not cause a busy loop. */
     private static final long MIN_PAUSE_NS = 50_000;
@@ -52,7 +52,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
     private final Runnable onTimer = this::onTimer;
     private volatile boolean stopping;
     private boolean started;
-    private boolean inTurn;
+    private boolean inIteration;
     private long deadlineNs = Long.MAX_VALUE;
     private @Nullable ScheduledFuture<?> timer;
     private long timerAtNs;
@@ -93,7 +93,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
     public boolean stop(long timeoutMs) {
         stopping = true;
         if (loop.inEventLoop()) {
-            if (!inTurn) {
+            if (!inIteration) {
                 end();
             }
             return ended.isDone();
@@ -109,12 +109,12 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
     /** Runs a few iterations. On the loop. */
     @Override
     public void run() {
-        for (int i = 0; i < MAX_TURNS; i++) {
+        for (int i = 0; i < MAX_ITERATIONS; i++) {
             if (state.get() == ENDED) {
                 return;
             }
             state.set(RUNNING);
-            int work = turn();
+            int work = runIteration();
             if (stopping) {
                 end();
                 return;
@@ -137,8 +137,8 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         execute(this);
     }
 
-    private int turn() {
-        inTurn = true;
+    private int runIteration() {
+        inIteration = true;
         try {
             if (!started) {
                 started = true;
@@ -149,14 +149,14 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
             return work;
         } catch (Throwable cause) {
             stopping = true;
-            tellFailure(cause);
+            reportFailure(cause);
             return 0;
         } finally {
-            inTurn = false;
+            inIteration = false;
         }
     }
 
-    private void tellFailure(Throwable cause) {
+    private void reportFailure(Throwable cause) {
         try {
             onFailure.onFailure(agent, cause);
         } catch (Throwable second) {

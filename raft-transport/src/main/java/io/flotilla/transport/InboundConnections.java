@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class InboundConnections {
     private final TransportLimits limits;
-    private final Set<InboundHandler> strangers = new LinkedHashSet<>();
-    private final Map<InetAddress, Integer> strangersByAddress = new HashMap<>();
+    private final Set<InboundHandler> pending = new LinkedHashSet<>();
+    private final Map<InetAddress, Integer> pendingByAddress = new HashMap<>();
     private final Map<String, InboundHandler> byHost = new HashMap<>();
 
     InboundConnections(TransportLimits limits) {
@@ -28,23 +28,23 @@ final class InboundConnections {
     /** Admits a connection. Returns false if known hosts use up the limit. */
     boolean admit(InboundHandler connection) {
         InetAddress remote = connection.remote();
-        if (strangersByAddress.getOrDefault(remote, 0) >= limits.maxInboundPerAddress()) {
+        if (pendingByAddress.getOrDefault(remote, 0) >= limits.maxInboundPerAddress()) {
             evict(remote);
         }
-        if (strangers.size() + byHost.size() >= limits.maxInbound()) {
+        if (pending.size() + byHost.size() >= limits.maxInbound()) {
             evict(null);
         }
-        if (strangers.size() + byHost.size() >= limits.maxInbound()) {
+        if (pending.size() + byHost.size() >= limits.maxInbound()) {
             return false;
         }
-        strangersByAddress.merge(remote, 1, Integer::sum);
-        strangers.add(connection);
+        pendingByAddress.merge(remote, 1, Integer::sum);
+        pending.add(connection);
         return true;
     }
 
     /** Registers a host's connection. Its previous one is closed before any frame of the new one is delivered. */
     void accepted(String hostId, InboundHandler connection) {
-        forgetStranger(connection);
+        removePending(connection);
         InboundHandler former = byHost.put(hostId, connection);
         if (former != null) {
             former.close(CloseReason.SUPERSEDED, "host " + hostId + " connected again");
@@ -52,7 +52,7 @@ final class InboundConnections {
     }
 
     void closed(InboundHandler connection) {
-        forgetStranger(connection);
+        removePending(connection);
         String hostId = connection.fromHostId();
         if (hostId != null) {
             byHost.remove(hostId, connection);
@@ -64,7 +64,7 @@ final class InboundConnections {
     }
 
     /** Closes the connections whose keepalives have timed out, and reports each host and its idle time. */
-    void endSilent(long longerThanNs, ObjLongConsumer<String> listener) {
+    void closeTimedOut(long longerThanNs, ObjLongConsumer<String> listener) {
         new ArrayList<>(byHost.entrySet()).forEach(host -> {
             InboundHandler connection = host.getValue();
             long silentNs = connection.silentNs();
@@ -81,13 +81,13 @@ final class InboundConnections {
     }
 
     private List<InboundHandler> all() {
-        List<InboundHandler> all = new ArrayList<>(strangers);
+        List<InboundHandler> all = new ArrayList<>(pending);
         all.addAll(byHost.values());
         return all;
     }
 
     private void evict(@Nullable InetAddress remote) {
-        for (InboundHandler oldest : strangers) {
+        for (InboundHandler oldest : pending) {
             if (remote == null || remote.equals(oldest.remote())) {
                 oldest.close(CloseReason.TOO_MANY, "too many connections without a handshake");
                 return;
@@ -95,9 +95,9 @@ final class InboundConnections {
         }
     }
 
-    private void forgetStranger(InboundHandler connection) {
-        if (strangers.remove(connection)) {
-            strangersByAddress.computeIfPresent(connection.remote(), (address, count) -> count == 1 ? null : count - 1);
+    private void removePending(InboundHandler connection) {
+        if (pending.remove(connection)) {
+            pendingByAddress.computeIfPresent(connection.remote(), (address, count) -> count == 1 ? null : count - 1);
         }
     }
 }

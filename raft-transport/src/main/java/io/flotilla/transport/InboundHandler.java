@@ -22,7 +22,7 @@ final class InboundHandler extends ConnectionHandler {
     private final DelayedAcks acks = new DelayedAcks();
     private @Nullable String fromHostId;
     /** Whether the peer has sent a keepalive, so that more are expected. */
-    private boolean saysSo;
+    private boolean sendsKeepalives;
 
     private long silentNs;
     private long sweptNs;
@@ -48,14 +48,14 @@ final class InboundHandler extends ConnectionHandler {
     void sweep(long nowNs) {
         super.sweep(nowNs);
         // A pause of this process must not count as idle time, because data may be waiting unread.
-        long passedNs = Math.min(nowNs - sweptNs, context.lifeSignNs);
+        long passedNs = Math.min(nowNs - sweptNs, context.keepaliveIntervalNs);
         sweptNs = nowNs;
-        silentNs = takeHeard() ? 0 : silentNs + passedNs;
+        silentNs = getAndClearReceived() ? 0 : silentNs + passedNs;
     }
 
     /** The time since data last arrived; 0 if the peer sends no keepalives. */
     long silentNs() {
-        return saysSo ? silentNs : 0;
+        return sendsKeepalives ? silentNs : 0;
     }
 
     @Override
@@ -89,7 +89,7 @@ final class InboundHandler extends ConnectionHandler {
     void onDataFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
         acks.onFrame(channel());
         if (HostCodec.isLiveness(buffer, offset, length)) {
-            saysSo = true;
+            sendsKeepalives = true;
         } else if (fromHostId != null) {
             context.listener().onFrame(fromHostId, buffer, offset, length);
         }

@@ -40,7 +40,7 @@ public final class NettyTransport implements Transport {
     private static final Logger LOGGER = LoggerFactory.getLogger(NettyTransport.class);
     private static final int MAX_CONNECT_TIMEOUT_MS = 5_000;
     private static final int MAX_SWEEP_MS = 1_000;
-    private static final long LOOK_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final long TLS_RELOAD_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
     private static final long CLOSE_SECONDS = 5;
     private static final long AGENT_STOP_MS = 2_000;
 
@@ -61,7 +61,7 @@ public final class NettyTransport implements Transport {
     private volatile @Nullable String listenWarning;
     private @Nullable String addressProblem;
     /** When the TLS files were last checked for changes. Owned by the event loop. */
-    private long lookedNs;
+    private long tlsCheckedNs;
 
     private boolean started;
     private boolean closed;
@@ -84,7 +84,7 @@ public final class NettyTransport implements Transport {
                 loops.isNative() ? context.limits.silenceTimeoutMs() : 0);
         this.dialler = new Dialler(options, loops, tls, resolver, context.hostId);
         this.inbound = new InboundConnections(context.limits);
-        this.lookedNs = context.clock.nanoTime();
+        this.tlsCheckedNs = context.clock.nanoTime();
     }
 
     /** Returns a factory for transports with these settings. */
@@ -148,7 +148,7 @@ public final class NettyTransport implements Transport {
         if (!bound.awaitUninterruptibly().isSuccess()) {
             throw new TransportException(
                     "host " + context.hostId + " cannot listen on " + listenAddress + ": "
-                            + ConnectionHandler.words(bound.cause()),
+                            + ConnectionHandler.messageOf(bound.cause()),
                     bound.cause());
         }
         int sweepMs = Math.max(
@@ -342,15 +342,15 @@ public final class NettyTransport implements Transport {
 
     private void sweep() {
         long now = context.clock.nanoTime();
-        if (tls != null && now - lookedNs > LOOK_NS) {
-            lookedNs = now;
-            tls.lookSoon();
+        if (tls != null && now - tlsCheckedNs > TLS_RELOAD_INTERVAL_NS) {
+            tlsCheckedNs = now;
+            tls.scheduleReload();
         }
         inbound.sweep(now);
-        inbound.endSilent(context.frameTimeoutNs, (host, silentNs) -> {
+        inbound.closeTimedOut(context.frameTimeoutNs, (host, silentNs) -> {
             OutboundLane back = lanes.get(host);
             if (back != null) {
-                back.onSilence(silentNs, now);
+                back.onKeepaliveTimeout(silentNs, now);
             }
         });
         for (OutboundLane lane : laneArray) {

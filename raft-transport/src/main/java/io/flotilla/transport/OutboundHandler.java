@@ -15,7 +15,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 /** The dialling end. It sends its handshake, validates the response, and then only writes. */
 final class OutboundHandler extends ConnectionHandler {
     private final OutboundLane lane;
-    private byte[] lifeSign = {};
+    private byte[] keepalive = {};
 
     OutboundHandler(TransportContext context, boolean tls, OutboundLane lane) {
         super(context, tls);
@@ -33,7 +33,7 @@ final class OutboundHandler extends ConnectionHandler {
         }
         byte[] handshake = context.listener().handshake(lane.hostId());
         try {
-            lifeSign = Keepalive.of(handshake);
+            keepalive = Keepalive.of(handshake);
         } catch (BadFrameException e) {
             throw new IllegalStateException("this host produced an invalid handshake", e);
         }
@@ -44,7 +44,7 @@ final class OutboundHandler extends ConnectionHandler {
     /** Sends a keepalive, unless the channel is backed up. The pending data then serves as one. */
     void sendKeepalive() {
         if (channel().isWritable()) {
-            ByteBuf out = channel().alloc().buffer(lifeSign.length).writeBytes(lifeSign);
+            ByteBuf out = channel().alloc().buffer(keepalive.length).writeBytes(keepalive);
             unwatched(channel().writeAndFlush(out, channel().voidPromise()));
         }
     }

@@ -33,7 +33,7 @@ final class OutboundLane {
     private final Dialler dialler;
     private final Outbox outbox;
     private final Runnable drainTask = this::drainScheduled;
-    private final Runnable unreachableTask = this::tellUnreachable;
+    private final Runnable unreachableTask = this::notifyUnreachable;
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
     private final AtomicBoolean unreachableScheduled = new AtomicBoolean();
     /** In order of preference; never empty. */
@@ -52,7 +52,7 @@ final class OutboundLane {
     private @Nullable Channel up;
     private StallWatch stall = new StallWatch();
     private long upSinceNs;
-    private long saidAliveNs;
+    private long keepaliveSentNs;
     private boolean draining;
     private boolean resolving;
     private boolean closed;
@@ -152,8 +152,8 @@ final class OutboundLane {
         connection.sweep(nowNs);
         if (up != null && stall.stalledNs(up, nowNs) > context.frameTimeoutNs) {
             connection.close(CloseReason.STALLED, hostId + " has stopped reading from the connection");
-        } else if (up != null && nowNs - saidAliveNs >= context.lifeSignNs) {
-            saidAliveNs = nowNs;
+        } else if (up != null && nowNs - keepaliveSentNs >= context.keepaliveIntervalNs) {
+            keepaliveSentNs = nowNs;
             connection.sendKeepalive();
         }
     }
@@ -162,7 +162,7 @@ final class OutboundLane {
      * The host's inbound connection has been idle for {@code silentNs}. An older outbound one is presumed broken too,
      * and is redialled.
      */
-    void onSilence(long silentNs, long nowNs) {
+    void onKeepaliveTimeout(long silentNs, long nowNs) {
         if (connection != null && up != null && nowNs - upSinceNs > silentNs) {
             connection.close(CloseReason.SILENT, hostId + " has stopped sending keepalives");
         }
@@ -199,7 +199,7 @@ final class OutboundLane {
         reachedLast = target;
         stall = new StallWatch();
         upSinceNs = context.clock.nanoTime();
-        saidAliveNs = upSinceNs;
+        keepaliveSentNs = upSinceNs;
         outbox.open();
         connected = true;
         context.listener().onConnected(hostId);
@@ -262,7 +262,7 @@ final class OutboundLane {
             if (!present.isOf(addresses)) {
                 dialNow();
             } else if (next == null) {
-                failed(present.words());
+                failed(present.describeFailures());
             } else {
                 connect(next);
             }
@@ -277,7 +277,7 @@ final class OutboundLane {
             if (done.isSuccess()) {
                 return;
             }
-            String problem = "cannot reach " + next.dialled() + ": " + ConnectionHandler.words(done.cause());
+            String problem = "cannot reach " + next.dialled() + ": " + ConnectionHandler.messageOf(done.cause());
             if (loop.inEventLoop()) {
                 handler.close(CloseReason.IO, problem);
             } else { // out of file descriptors: Netty has no channel, and reports on another thread
@@ -297,10 +297,10 @@ final class OutboundLane {
         if (redial == null) {
             redial = loop.schedule(this::dialNow, pauseMs, TimeUnit.MILLISECONDS);
         }
-        tellUnreachable();
+        notifyUnreachable();
     }
 
-    private void tellUnreachable() {
+    private void notifyUnreachable() {
         unreachableScheduled.set(false);
         if (closed) {
             return;

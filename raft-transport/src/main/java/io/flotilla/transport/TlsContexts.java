@@ -56,7 +56,7 @@ final class TlsContexts implements AutoCloseable {
     }
 
     /** Checks for renewed files on the handshake thread. */
-    void lookSoon() {
+    void scheduleReload() {
         steps.run(credentials::look);
     }
 

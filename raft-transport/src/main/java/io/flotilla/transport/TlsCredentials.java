@@ -55,7 +55,7 @@ public final class TlsCredentials {
         this.check = check;
         this.time = time;
         this.loaded = load();
-        tellEnd();
+        logExpiries();
     }
 
     /**
@@ -108,7 +108,7 @@ public final class TlsCredentials {
                 LOG.warn("{}", problem);
             }
         }
-        tellEnd();
+        logExpiries();
     }
 
     /** Returns operator warnings, if the certificate or its CA expires within 30 days or replaced files are invalid. */
@@ -163,7 +163,7 @@ public final class TlsCredentials {
         return state;
     }
 
-    private void tellEnd() {
+    private void logExpiries() {
         loaded.expiries.forEach(expiry -> expiry.log(LOG, time.instant()));
     }
 }

@@ -20,11 +20,11 @@ final class TransportContext {
     final TransportLimits limits;
     final DirectMemory memory;
     final TransportStats stats = new TransportStats();
-    final QuietLog quietLog;
+    final RateLimitedLog rateLimitedLog;
     final long handshakeTimeoutNs;
     final long frameTimeoutNs;
     /** The interval between keepalives. It lets a few be late before {@link #frameTimeoutNs} closes the connection. */
-    final long lifeSignNs;
+    final long keepaliveIntervalNs;
 
     private volatile @Nullable TransportListener listener;
 
@@ -34,10 +34,10 @@ final class TransportContext {
         this.clock = clock;
         this.limits = limits;
         this.memory = memory;
-        this.quietLog = new QuietLog(LOGGER, clock);
+        this.rateLimitedLog = new RateLimitedLog(LOGGER, clock);
         this.handshakeTimeoutNs = TimeUnit.MILLISECONDS.toNanos(limits.handshakeTimeoutMs());
         this.frameTimeoutNs = TimeUnit.MILLISECONDS.toNanos(limits.frameTimeoutMs());
-        this.lifeSignNs = frameTimeoutNs / 4;
+        this.keepaliveIntervalNs = frameTimeoutNs / 4;
     }
 
     void setListener(TransportListener newListener) {

@@ -10,7 +10,7 @@ final class Chunk {
     final int values;
 
     /** Its size on disk. */
-    final int roomBytes;
+    final int diskBytes;
 
     /** The replica of each record in the chunk, live or not. */
     final ReplicaLog[] owners;
@@ -36,10 +36,10 @@ final class Chunk {
     @Nullable
     Chunk next;
 
-    Chunk(long sequence, int values, int roomBytes, ReplicaLog[] owners) {
+    Chunk(long sequence, int values, int diskBytes, ReplicaLog[] owners) {
         this.sequence = sequence;
         this.values = values;
-        this.roomBytes = roomBytes;
+        this.diskBytes = diskBytes;
         this.owners = owners;
     }
 

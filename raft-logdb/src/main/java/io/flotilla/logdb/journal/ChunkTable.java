@@ -29,7 +29,7 @@ final class ChunkTable {
     private final List<Chunk> unsettled = new ArrayList<>();
 
     /** Bytes on the disk of all chunks. */
-    private long roomBytes;
+    private long diskBytes;
 
     /** Of these, the bytes of dead chunks. */
     private long deadBytes;
@@ -40,7 +40,7 @@ final class ChunkTable {
     /** Adds a chunk. Call {@link #settle} once its live data is counted. */
     void add(Chunk chunk) {
         bySequence.put(chunk.sequence, chunk);
-        roomBytes += chunk.roomBytes;
+        diskBytes += chunk.diskBytes;
         unsettle(chunk);
     }
 
@@ -66,7 +66,7 @@ final class ChunkTable {
         if (recent[slot] == chunk) {
             recent[slot] = null;
         }
-        roomBytes -= chunk.roomBytes;
+        diskBytes -= chunk.diskBytes;
         liveBytes -= chunk.liveBytes;
     }
 
@@ -149,8 +149,8 @@ final class ChunkTable {
         settle(chunk);
     }
 
-    long roomBytes() {
-        return roomBytes;
+    long diskBytes() {
+        return diskBytes;
     }
 
     /**
@@ -158,7 +158,7 @@ final class ChunkTable {
      * because of them would slow commits and create more dead chunks.
      */
     long wastedBytes() {
-        return roomBytes - deadBytes - liveBytes;
+        return diskBytes - deadBytes - liveBytes;
     }
 
     long liveBytes() {
@@ -176,7 +176,7 @@ final class ChunkTable {
         if (chunk.unreadable) {
             return FULL;
         }
-        return Math.min(FULL, 1 + (int) ((long) chunk.liveBytes * STEPS / chunk.roomBytes));
+        return Math.min(FULL, 1 + (int) ((long) chunk.liveBytes * STEPS / chunk.diskBytes));
     }
 
     private void link(Chunk chunk, int bucket) {
@@ -191,7 +191,7 @@ final class ChunkTable {
         tails[bucket] = chunk;
         chunk.bucket = bucket;
         if (bucket == DEAD) {
-            deadBytes += chunk.roomBytes;
+            deadBytes += chunk.diskBytes;
         }
     }
 
@@ -200,7 +200,7 @@ final class ChunkTable {
             return;
         }
         if (chunk.bucket == DEAD) {
-            deadBytes -= chunk.roomBytes;
+            deadBytes -= chunk.diskBytes;
         }
         Chunk previous = chunk.previous;
         Chunk next = chunk.next;

@@ -42,7 +42,7 @@ final class ChunkWriter {
                 record.origin = sequence;
             }
             owners[i - from] = record.log();
-            headLength = record.encode(roomAt(headLength), headLength);
+            headLength = record.encode(ensureHeadCapacity(headLength), headLength);
             length += record.length;
         }
         length += headLength;
@@ -53,7 +53,7 @@ final class ChunkWriter {
         } else {
             writePieces(txn, plan.record(from), sequence, length, headLength);
         }
-        return new Chunk(sequence, values, roomOf(store, length, values), owners);
+        return new Chunk(sequence, values, diskBytesOf(store, length, values), owners);
     }
 
     /** The number of store values that a chunk of this length needs. */
@@ -64,23 +64,23 @@ final class ChunkWriter {
     }
 
     /** Bytes that a chunk takes on the disk. */
-    static int roomOf(OrderedStore store, int length, int values) {
+    static int diskBytesOf(OrderedStore store, int length, int values) {
         if (values == 1) {
-            return store.room(JournalLayout.CHUNK_KEY_LENGTH, length);
+            return store.diskBytes(JournalLayout.CHUNK_KEY_LENGTH, length);
         }
         int room = 0;
         int rest = length;
         for (int i = 0; i < values; i++) {
             int head = i == 0 ? 0 : JournalLayout.CONTINUATION_HEAD_LENGTH;
             int piece = Math.min(rest, JournalLayout.MAX_VALUE_LENGTH - head);
-            room += store.room(JournalLayout.CHUNK_KEY_LENGTH, piece + head);
+            room += store.diskBytes(JournalLayout.CHUNK_KEY_LENGTH, piece + head);
             rest -= piece;
         }
         return room;
     }
 
     /** Returns the head's array, grown if needed to fit a record at {@code at}. */
-    private byte[] roomAt(int at) {
+    private byte[] ensureHeadCapacity(int at) {
         byte[] bytes = head.byteArray();
         if (at + JournalLayout.MAX_RECORD_LENGTH > bytes.length) {
             bytes = Arrays.copyOf(bytes, bytes.length * 2);

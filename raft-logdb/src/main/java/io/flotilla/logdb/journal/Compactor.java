@@ -141,7 +141,7 @@ public final class Compactor {
         if (block < 0) {
             return;
         }
-        int at = makeRoom(record.length);
+        int at = allocateScratch(record.length);
         byte @Nullable [] bytes = scratch.byteArray();
         reader.copy(txn, chunk.sequence, record.offset, record.length, bytes, at);
         EntryBlock.parse(bytes, at, record.length, log.groupUid);
@@ -159,7 +159,7 @@ public final class Compactor {
     }
 
     /** Allocates {@code length} bytes of scratch space, valid until {@link #clear}. */
-    private int makeRoom(int length) {
+    private int allocateScratch(int length) {
         if (scratchUsed + length > scratch.capacity()) {
             scratch.wrap(new byte[Math.max(effort.budgetBytes() * 2, length)]);
             scratchUsed = 0;

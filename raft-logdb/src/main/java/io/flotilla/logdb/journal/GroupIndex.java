@@ -160,14 +160,14 @@ final class GroupIndex {
     }
 
     private static void publish(DirectoryRecord record, ReplicaLog log, Chunk chunk, ChunkTable chunks) {
-        log.mentions++;
+        log.storedRecords++;
         switch (record.type) {
             case JournalLayout.APPEND -> append(log, record, chunk, chunks);
             case JournalLayout.RELOCATE -> relocate(log, record, chunk, chunks);
             case JournalLayout.RESET -> dropBlocks(log, chunks);
             case JournalLayout.REMOVE -> {
                 dropBlocks(log, chunks);
-                log.forget();
+                log.reset();
             }
             default -> {
                 // the new base is published with the terms
@@ -181,7 +181,7 @@ final class GroupIndex {
             log.dropLast();
         }
         log.add(record.first, record.sequence, record.offset, record.length);
-        chunks.addLive(chunk, record.length + JournalLayout.RECORD_ROOM);
+        chunks.addLive(chunk, record.length + JournalLayout.ESTIMATED_RECORD_BYTES);
         StagedLog staged = log.staged;
         if (staged != null && staged.terms == null) {
             log.terms.append(record.first, record.last, record.term);
@@ -193,7 +193,7 @@ final class GroupIndex {
         if (i >= 0) {
             kill(log, i, chunks);
             log.move(i, record.sequence, record.offset);
-            chunks.addLive(chunk, record.length + JournalLayout.RECORD_ROOM);
+            chunks.addLive(chunk, record.length + JournalLayout.ESTIMATED_RECORD_BYTES);
         }
     }
 
@@ -240,13 +240,13 @@ final class GroupIndex {
      * Otherwise the replica would stay in memory until compaction, which such small records rarely trigger.
      */
     static void releaseTombstone(ReplicaLog log, ChunkTable chunks) {
-        if (!log.alive && log.mentions == 1) {
+        if (!log.alive && log.storedRecords == 1) {
             moveSummary(log, 0, log.summaryOrigin, chunks);
         }
     }
 
     private static void kill(ReplicaLog log, int block, ChunkTable chunks) {
-        chunks.addLive(chunks.get(log.sequence(block)), -(log.length(block) + JournalLayout.RECORD_ROOM));
+        chunks.addLive(chunks.get(log.sequence(block)), -(log.length(block) + JournalLayout.ESTIMATED_RECORD_BYTES));
     }
 
     /** The staged state of a replica that the batch touches. The writer's thread. */

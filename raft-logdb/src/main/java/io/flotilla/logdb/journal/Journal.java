@@ -63,7 +63,7 @@ final class Journal {
     private final StoreChecksum sum;
     private final List<Chunk> freed = new ArrayList<>();
     private final List<Chunk> written = new ArrayList<>();
-    private final List<ReplicaLog> freedMentions = new ArrayList<>();
+    private final List<ReplicaLog> freedOwners = new ArrayList<>();
     /** Null once released, as is {@link #records}. */
     private volatile @Nullable List<RecoveredLog> recovered;
 
@@ -173,7 +173,7 @@ final class Journal {
 
     /** Bytes on the disk of all chunks; the writer's thread. */
     long chunkBytes() {
-        return chunks.roomBytes();
+        return chunks.diskBytes();
     }
 
     /** On a full disk, commits an empty batch to free space. The caller's retry shows whether that was enough. */
@@ -191,9 +191,9 @@ final class Journal {
     /** Commits empty batches until that frees nothing more. */
     void reclaim() throws LogDbException {
         long before = Long.MAX_VALUE;
-        while (chunks.firstDead() != null || (compactor.isDue() && chunks.roomBytes() < before)) {
+        while (chunks.firstDead() != null || (compactor.isDue() && chunks.diskBytes() < before)) {
             if (chunks.firstDead() == null) {
-                before = chunks.roomBytes();
+                before = chunks.diskBytes();
             }
             commit(new WriteBatch());
         }
@@ -255,7 +255,7 @@ final class Journal {
         Chunk chunk = chunks.firstDead();
         while (chunk != null && freed.size() < maxChunks && bytes < maxBytes) {
             if (index.hasTombstones()) {
-                noteMentions(chunk);
+                countFreedRecords(chunk);
             }
             for (int i = 0; i < chunk.values; i++) {
                 JournalLayout.chunkKey(key, chunk.sequence + i);
@@ -263,24 +263,24 @@ final class Journal {
             }
             sum.remove(JournalLayout.CHUNK_KEY, chunk.sequence);
             freed.add(chunk);
-            bytes += chunk.roomBytes;
+            bytes += chunk.diskBytes;
             chunk = chunk.next;
         }
-        for (int i = 0; i < freedMentions.size(); i++) {
-            ReplicaLog log = freedMentions.get(i);
-            if (!log.alive && log.mentions == log.freedMentions && log.staged == null) {
+        for (int i = 0; i < freedOwners.size(); i++) {
+            ReplicaLog log = freedOwners.get(i);
+            if (!log.alive && log.storedRecords == log.freedRecords && log.staged == null) {
                 deleteState(txn, log);
             }
         }
     }
 
     /** Counts the chunk's records per replica. A tombstone is kept until the replica's last record is freed. */
-    private void noteMentions(Chunk chunk) {
+    private void countFreedRecords(Chunk chunk) {
         for (ReplicaLog log : chunk.owners) {
-            if (log.freedMentions == 0) {
-                freedMentions.add(log);
+            if (log.freedRecords == 0) {
+                freedOwners.add(log);
             }
-            log.freedMentions++;
+            log.freedRecords++;
         }
     }
 
@@ -334,7 +334,7 @@ final class Journal {
 
     private void writeHeader(OrderedStore.Write txn, long valuesSum) throws LogDbException {
         key.putByte(0, JournalLayout.HEADER_KEY);
-        StoreHeader header = new StoreHeader(valuesSum, store.commitFileId(), commitNumber + 1);
+        StoreHeader header = new StoreHeader(valuesSum, store.walFileId(), commitNumber + 1);
         header.encode(txn.put(key, JournalLayout.HEADER_KEY_LENGTH, header.length()));
     }
 
@@ -344,7 +344,7 @@ final class Journal {
             Chunk chunk = freed.get(i);
             chunks.remove(chunk);
             for (ReplicaLog log : chunk.owners) {
-                log.mentions--;
+                log.storedRecords--;
             }
         }
         for (int i = 0; i < written.size(); i++) {
@@ -361,10 +361,10 @@ final class Journal {
         for (int i = 0; plan.changesStates() && i < plan.touchedCount(); i++) {
             GroupIndex.releaseTombstone(plan.touched(i), chunks);
         }
-        for (int i = 0; i < freedMentions.size(); i++) {
-            ReplicaLog log = freedMentions.get(i);
+        for (int i = 0; i < freedOwners.size(); i++) {
+            ReplicaLog log = freedOwners.get(i);
             GroupIndex.releaseTombstone(log, chunks);
-            if (!log.alive && log.mentions == 0 && log.staged == null) {
+            if (!log.alive && log.storedRecords == 0 && log.staged == null) {
                 index.drop(log);
             }
         }
@@ -375,10 +375,10 @@ final class Journal {
     }
 
     private void clear() {
-        for (int i = 0; i < freedMentions.size(); i++) {
-            freedMentions.get(i).freedMentions = 0;
+        for (int i = 0; i < freedOwners.size(); i++) {
+            freedOwners.get(i).freedRecords = 0;
         }
-        freedMentions.clear();
+        freedOwners.clear();
         freed.clear();
         written.clear();
         compactor.clear();

@@ -21,7 +21,7 @@ final class MetadataRecords {
     /** Refuses keys that are too long. */
     static void check(MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes) {
         for (int i = 0; i < writes.size(); i++) {
-            JournalLayout.smallKey(key, writes.get(i).key());
+            JournalLayout.metadataKey(key, writes.get(i).key());
         }
     }
 
@@ -31,18 +31,18 @@ final class MetadataRecords {
             throws LogDbException {
         for (int i = 0; i < writes.size(); i++) {
             WriteBatch.RecordWrite write = writes.get(i);
-            int keyLength = JournalLayout.smallKey(key, write.key());
+            int keyLength = JournalLayout.metadataKey(key, write.key());
             byte[] content = write.value();
             sum.removeValue(txn, key, keyLength, 0);
             if (content == null) {
                 txn.delete(key, keyLength);
             } else {
                 byte[] name = write.key().getBytes(StandardCharsets.UTF_8);
-                MutableDirectBuffer value = txn.put(key, keyLength, JournalLayout.SMALL_CONTENT + content.length);
+                MutableDirectBuffer value = txn.put(key, keyLength, JournalLayout.METADATA_CONTENT + content.length);
                 int crc = crc(name, content);
                 value.putInt(0, crc, LE);
-                sum.add(JournalLayout.SMALL_KEY, crc);
-                value.putBytes(JournalLayout.SMALL_CONTENT, content);
+                sum.add(JournalLayout.METADATA_KEY, crc);
+                value.putBytes(JournalLayout.METADATA_CONTENT, content);
             }
         }
     }
@@ -53,7 +53,7 @@ final class MetadataRecords {
             throws LogDbException {
         TreeMap<String, byte[]> found = new TreeMap<>();
         for (String name : names) {
-            DirectBuffer value = txn.get(key, JournalLayout.smallKey(key, name));
+            DirectBuffer value = txn.get(key, JournalLayout.metadataKey(key, name));
             if (value != null) {
                 found.put(name, content(name.getBytes(StandardCharsets.UTF_8), value, storeName));
             }
@@ -68,11 +68,11 @@ final class MetadataRecords {
      */
     static byte[] content(byte[] name, DirectBuffer value, String storeName) throws LogDbException {
         String what = "record " + new String(name, StandardCharsets.UTF_8);
-        if (value.capacity() < JournalLayout.SMALL_CONTENT) {
+        if (value.capacity() < JournalLayout.METADATA_CONTENT) {
             throw Recovery.corrupt(storeName, what, "at least 4 bytes", value.capacity());
         }
-        byte[] content = new byte[value.capacity() - JournalLayout.SMALL_CONTENT];
-        value.getBytes(JournalLayout.SMALL_CONTENT, content);
+        byte[] content = new byte[value.capacity() - JournalLayout.METADATA_CONTENT];
+        value.getBytes(JournalLayout.METADATA_CONTENT, content);
         int computed = crc(name, content);
         int stored = value.getInt(0, LE);
         if (stored != computed) {

@@ -125,7 +125,7 @@ final class Recovery {
                 checkKey(found, "state", JournalLayout.STATE_KEY_LENGTH);
                 state(found, value);
             }
-            case JournalLayout.SMALL_KEY -> small(found, value);
+            case JournalLayout.METADATA_KEY -> metadata(found, value);
             case JournalLayout.CHUNK_KEY -> {
                 checkKey(found, "chunk", JournalLayout.CHUNK_KEY_LENGTH);
                 chunk(found, value);
@@ -158,11 +158,11 @@ final class Recovery {
         nextSequence = Math.max(nextSequence, state.origin + 1);
     }
 
-    private void small(DirectBuffer found, DirectBuffer value) throws LogDbException {
+    private void metadata(DirectBuffer found, DirectBuffer value) throws LogDbException {
         byte[] name = new byte[found.capacity() - 1];
         found.getBytes(1, name);
         byte[] content = MetadataRecords.content(name, value, store.name());
-        sum.add(JournalLayout.SMALL_KEY, value.getInt(0, LE));
+        sum.add(JournalLayout.METADATA_KEY, value.getInt(0, LE));
         records.put(new String(name, StandardCharsets.UTF_8), content);
     }
 
@@ -185,7 +185,7 @@ final class Recovery {
         for (int i = 0; reader.next(record); i++) {
             owners[i] = accept(sequence);
         }
-        Chunk chunk = new Chunk(sequence, values, ChunkWriter.roomOf(store, reader.length(), values), owners);
+        Chunk chunk = new Chunk(sequence, values, ChunkWriter.diskBytesOf(store, reader.length(), values), owners);
         chunks.add(chunk);
     }
 
@@ -196,7 +196,7 @@ final class Recovery {
 
     private ReplicaLog accept(long sequence) {
         ReplicaLog log = index.obtain(new ReplicaKey(record.groupId, record.replicaId));
-        log.mentions++;
+        log.storedRecords++;
         if (record.isSummary()) {
             summary(log, sequence);
         }
@@ -240,7 +240,7 @@ final class Recovery {
         GroupIndex.moveSummary(log, sequence, summary.origin, chunks);
         index.setAlive(log, !summary.removed);
         if (summary.removed) {
-            log.forget();
+            log.reset();
             GroupIndex.releaseTombstone(log, chunks);
             return;
         }
@@ -294,7 +294,7 @@ final class Recovery {
             throw corrupt("log of " + log.key, "non-decreasing terms", String.valueOf(e.getMessage()));
         }
         log.add(block.first, block.sequence, block.offset, block.length);
-        chunks.addLive(chunks.get(block.sequence), block.length + JournalLayout.RECORD_ROOM);
+        chunks.addLive(chunks.get(block.sequence), block.length + JournalLayout.ESTIMATED_RECORD_BYTES);
     }
 
     private LogDbException corrupt(String what, String expected, Object found) {

@@ -46,7 +46,7 @@ final class ReplicaLog {
     long summaryOrigin;
 
     /** The number of this replica's records in stored chunks, live or not. */
-    int mentions;
+    int storedRecords;
 
     /** The replica's state after the batch that is being planned; null between batches. */
     @Nullable
@@ -56,7 +56,7 @@ final class ReplicaLog {
     boolean summaryMoves;
 
     /** The number of this replica's records in the chunks that the current transaction frees. */
-    int freedMentions;
+    int freedRecords;
 
     /**
      * For each block: first index, chunk sequence, offset and length. They are packed for locality, because a batch
@@ -129,7 +129,7 @@ final class ReplicaLog {
     /** Appends a block. */
     void add(long first, long sequence, int offset, int length) {
         if (tail * STRIDE == blocks.length) {
-            makeRoom();
+            ensureCapacity();
         }
         int at = tail++ * STRIDE;
         blocks[at] = first;
@@ -159,7 +159,7 @@ final class ReplicaLog {
     }
 
     /** Resets the Raft state to that of a new replica. The count of stored records stays. */
-    void forget() {
+    void reset() {
         terms = new TermRuns(0, 0);
         groupUid = 0;
         term = 0;
@@ -179,7 +179,7 @@ final class ReplicaLog {
         }
     }
 
-    private void makeRoom() {
+    private void ensureCapacity() {
         int capacity = blocks.length / STRIDE;
         long[] from = blocks;
         if (head <= capacity / 2) {

@@ -117,7 +117,7 @@ final class StagedLog {
     }
 
     /** Discards all entries, and restarts the log after {@code start}. */
-    void beginBehind(LogStart start) {
+    void resetTo(LogStart start) {
         emptiedHere = true;
         base = start.index();
         baseTerm = start.term();

@@ -146,7 +146,7 @@ final class WritePlan {
                 stagedPool.add(staged);
                 log.staged = null;
             }
-            if (!log.alive && log.mentions == 0) {
+            if (!log.alive && log.storedRecords == 0) {
                 index.drop(log);
             }
         }
@@ -179,7 +179,7 @@ final class WritePlan {
         changesStates |= staged.stateChanged;
         LogStart start = write.start();
         if (start != null) {
-            staged.beginBehind(start);
+            staged.resetTo(start);
         }
         List<EntryBlock> blocks = write.blocks();
         int last = blocks.size() - 1;

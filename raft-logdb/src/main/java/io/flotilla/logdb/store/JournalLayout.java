@@ -72,7 +72,7 @@ public final class JournalLayout {
 
     public static final byte HEADER_KEY = 0x01;
     public static final byte STATE_KEY = 0x02;
-    public static final byte SMALL_KEY = 0x03;
+    public static final byte METADATA_KEY = 0x03;
     public static final byte CHUNK_KEY = 0x10;
     public static final int HEADER_KEY_LENGTH = 1;
     public static final int STATE_KEY_LENGTH = 17;
@@ -110,7 +110,7 @@ public final class JournalLayout {
     public static final int STATE_LENGTH = 80;
     public static final byte STATE_FLAG_REMOVED = 1;
 
-    public static final int SMALL_CONTENT = 4;
+    public static final int METADATA_CONTENT = 4;
 
     public static final int CHUNK_MAGIC = 0x4B484346; // "FCHK"
     public static final int CHUNK_VERSION = 4;
@@ -139,7 +139,7 @@ public final class JournalLayout {
     public static final int MAX_RECORD_LENGTH = 1 + RECORD_UID_LENGTH + 10 * Varint.MAX_LENGTH;
 
     /** The estimated size of a record, which counts as live along with its block. */
-    public static final int RECORD_ROOM = 24;
+    public static final int ESTIMATED_RECORD_BYTES = 24;
 
     /** A block, replacing everything of the replica from its first index on. */
     public static final byte APPEND = 1;
@@ -172,13 +172,13 @@ public final class JournalLayout {
     }
 
     /** Writes the key of a metadata record and returns its length. */
-    public static int smallKey(MutableDirectBuffer key, String name) {
+    public static int metadataKey(MutableDirectBuffer key, String name) {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         if (bytes.length >= MAX_KEY_LENGTH) {
             throw new IllegalArgumentException(
                     "a record key may have at most " + (MAX_KEY_LENGTH - 1) + " bytes, not " + bytes.length);
         }
-        key.putByte(0, SMALL_KEY);
+        key.putByte(0, METADATA_KEY);
         key.putBytes(1, bytes);
         return 1 + bytes.length;
     }

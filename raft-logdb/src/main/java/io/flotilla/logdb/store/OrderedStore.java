@@ -81,7 +81,7 @@ public interface OrderedStore extends AutoCloseable {
     boolean reserve(long bytes, boolean grows) throws LogDbException;
 
     /** The id of this store's WAL files, for the header that the current transaction writes; 0 if there are none. */
-    default long commitFileId() {
+    default long walFileId() {
         return 0;
     }
 
@@ -91,7 +91,7 @@ public interface OrderedStore extends AutoCloseable {
     }
 
     /** The size of a value on disk, including its key and overhead. */
-    int room(int keyLength, int valueLength);
+    int diskBytes(int keyLength, int valueLength);
 
     /** Bytes that the store takes on the disk. */
     long fileBytes();

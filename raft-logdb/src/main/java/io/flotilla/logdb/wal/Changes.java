@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * In-memory changes to an ordered store: those of one transaction, or those in the WAL that await a checkpoint. Only
- * the writer modifies them; any thread may call {@link #touches}, {@link #get} and {@link #seen}.
+ * the writer modifies them; any thread may call {@link #touches}, {@link #get} and {@link #lastPut}.
  */
 final class Changes {
     /** Visits a changed key. {@code value} is null for a deletion. */
@@ -92,7 +92,7 @@ final class Changes {
      * Only for keys with immutable values. Any thread.
      */
     @Nullable
-    DirectBuffer seen(byte[] key) {
+    DirectBuffer lastPut(byte[] key) {
         Change change = byKey.get(key);
         return change == null ? null : change.value;
     }

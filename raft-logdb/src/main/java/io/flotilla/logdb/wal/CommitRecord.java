@@ -41,12 +41,12 @@ public record CommitRecord(long number, int position, int length) {
     private static final int DELETED = -1;
 
     /** The size of the record for these changes, padded to a whole page. */
-    static long room(Changes changes) {
+    static long paddedLength(Changes changes) {
         return toPageEnd(HEAD_LENGTH + changes.bytes() + (long) changes.count() * CHANGE_HEAD_LENGTH);
     }
 
     /**
-     * Encodes the record at the start of {@code to}, which must hold {@link #room} bytes, and flips the buffer for
+     * Encodes the record at the start of {@code to}, which must hold {@link #paddedLength} bytes, and flips the buffer for
      * reading.
      */
     static void encode(Changes changes, long fileId, long number, ByteBuffer to) throws LogDbException {

@@ -10,18 +10,18 @@ import org.jspecify.annotations.Nullable;
  * A read transaction that overlays pending WAL changes on the backing store. Chunks deleted since it began stay
  * visible; other keys have their latest value.
  */
-record OverlayView(PendingChanges waiting, OrderedStore.Read backingStore) implements OrderedStore.Read {
+record OverlayView(PendingChanges pending, OrderedStore.Read backingStore) implements OrderedStore.Read {
     @Override
     public @Nullable DirectBuffer get(DirectBuffer key, int keyLength) throws LogDbException {
         byte[] bytes = Changes.copy(key, keyLength);
         if (bytes[0] != JournalLayout.CHUNK_KEY) {
-            Changes last = waiting.lastToTouch(bytes);
+            Changes last = pending.lastToTouch(bytes);
             return last == null ? backingStore.get(key, keyLength) : last.get(bytes);
         }
-        DirectBuffer value = waiting.newer().seen(bytes);
-        Changes older = waiting.older();
+        DirectBuffer value = pending.newer().lastPut(bytes);
+        Changes older = pending.older();
         if (value == null && older != null) {
-            value = older.seen(bytes);
+            value = older.lastPut(bytes);
         }
         return value == null ? backingStore.get(key, keyLength) : value;
     }
@@ -33,7 +33,7 @@ record OverlayView(PendingChanges waiting, OrderedStore.Read backingStore) imple
 
     @Override
     public void scan(DirectBuffer from, int keyLength, OrderedStore.Visitor visitor) {
-        throw scansNothing();
+        throw scanUnsupported();
     }
 
     @Override
@@ -41,7 +41,7 @@ record OverlayView(PendingChanges waiting, OrderedStore.Read backingStore) imple
         backingStore.close();
     }
 
-    static UnsupportedOperationException scansNothing() {
+    static UnsupportedOperationException scanUnsupported() {
         return new UnsupportedOperationException("scans are supported only when no WAL changes are pending");
     }
 }

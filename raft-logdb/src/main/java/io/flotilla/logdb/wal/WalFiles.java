@@ -33,7 +33,7 @@ public interface WalFiles extends AutoCloseable {
      *
      * @return a random id for these files, never 0
      */
-    long make() throws IOException;
+    long create() throws IOException;
 
     /** The whole content of a file that was made earlier. */
     ByteBuffer read(int file) throws IOException;

@@ -36,14 +36,14 @@ public final class WalStore implements OrderedStore {
      * @param fileBytes the length of each file
      * @param smallBytes the largest transaction that goes into the WAL, by the journal's estimate of its blocks plus
      *     64 KiB
-     * @param takenBytes the pending bytes that trigger a checkpoint
+     * @param checkpointBytes the pending bytes that trigger a checkpoint
      */
-    public record Limits(int directCommits, int fileBytes, int smallBytes, int takenBytes) {
+    public record Limits(int directCommits, int fileBytes, int smallBytes, int checkpointBytes) {
         public static final Limits DEFAULT = new Limits(16, 4 << 20, 128 << 10, 1 << 20);
 
         /** Creates no WAL, but uses an existing one. */
         public static final Limits NO_FILES =
-                new Limits(Integer.MAX_VALUE, DEFAULT.fileBytes, DEFAULT.smallBytes, DEFAULT.takenBytes);
+                new Limits(Integer.MAX_VALUE, DEFAULT.fileBytes, DEFAULT.smallBytes, DEFAULT.checkpointBytes);
     }
 
     private final OrderedStore backingStore;
@@ -59,18 +59,18 @@ public final class WalStore implements OrderedStore {
      * Replaced by the writer, and by a checkpoint when it ends. Until then, only that checkpoint writes to the backing
      * store.
      */
-    private volatile PendingChanges waiting = new PendingChanges(null, new Changes());
+    private volatile PendingChanges pending = new PendingChanges(null, new Changes());
 
     /** The failure that has fenced the store; null while it is usable. */
     private volatile @Nullable LogDbException failure;
 
     /** Whether the backing store has reserved space for a full WAL. */
-    private volatile boolean hasRoom;
+    private volatile boolean spaceReserved;
 
     /** The id of the WAL files; 0 until they are created. */
-    private volatile long madeId;
+    private volatile long createdId;
 
-    /** The file id that headers record. It takes the value of {@link #madeId} at the next direct transaction. */
+    /** The file id that headers record. It takes the value of {@link #createdId} at the next direct transaction. */
     private long fileId;
 
     /**
@@ -88,12 +88,12 @@ public final class WalStore implements OrderedStore {
      * True from the start of a direct transaction until its commit. If it ran out of space, the next one must be
      * direct too, to free some.
      */
-    private boolean refused;
+    private boolean directUncommitted;
 
     private int directCommits;
 
     /** The number of direct commits at which the next attempt to create the files is made. */
-    private int makesFilesAt;
+    private int createFilesAt;
 
     private long fileCommits;
 
@@ -105,7 +105,7 @@ public final class WalStore implements OrderedStore {
         this.files = files;
         this.background = background;
         this.limits = limits;
-        makesFilesAt = limits.directCommits;
+        createFilesAt = limits.directCommits;
         record = ByteBuffer.allocateDirect(limits.smallBytes);
     }
 
@@ -117,8 +117,8 @@ public final class WalStore implements OrderedStore {
     public static WalStore open(OrderedStore backingStore, WalFiles files, Background background, Limits limits)
             throws LogDbException {
         WalStore store = new WalStore(backingStore, files, background, limits);
-        long fileId = new CommitRecovery(backingStore, files, store.scratch).run();
-        store.madeId = fileId;
+        long fileId = new WalRecovery(backingStore, files, store.scratch).run();
+        store.createdId = fileId;
         store.fileId = fileId;
         return store;
     }
@@ -131,7 +131,7 @@ public final class WalStore implements OrderedStore {
     @Override
     public Read beginRead() throws LogDbException {
         checkUsable();
-        PendingChanges now = waiting; // first, so that the view has everything that is missing here
+        PendingChanges now = pending; // first, so that the view has everything that is missing here
         Read view = backingStore.beginRead();
         return now.isEmpty() ? view : new OverlayView(now, view);
     }
@@ -139,15 +139,15 @@ public final class WalStore implements OrderedStore {
     @Override
     public Write beginWrite(long bytes, boolean makesSpace) throws LogDbException {
         checkUsable();
-        if (inUse && !refused && bytes <= limits.smallBytes) {
-            if (!hasRoom && waiting.isEmpty()) {
-                hasRoom = backingStore.reserve(roomNeeded(), false);
+        if (inUse && !directUncommitted && bytes <= limits.smallBytes) {
+            if (!spaceReserved && pending.isEmpty()) {
+                spaceReserved = backingStore.reserve(bytesToReserve(), false);
             }
-            if (hasRoom) {
-                return new Small(makesSpace);
+            if (spaceReserved) {
+                return new WalWrite(makesSpace);
             }
         }
-        return beginBehind(bytes, makesSpace);
+        return beginDirect(bytes, makesSpace);
     }
 
     @Override
@@ -156,7 +156,7 @@ public final class WalStore implements OrderedStore {
     }
 
     @Override
-    public long commitFileId() {
+    public long walFileId() {
         return fileId;
     }
 
@@ -167,13 +167,13 @@ public final class WalStore implements OrderedStore {
     }
 
     @Override
-    public int room(int keyLength, int valueLength) {
-        return backingStore.room(keyLength, valueLength);
+    public int diskBytes(int keyLength, int valueLength) {
+        return backingStore.diskBytes(keyLength, valueLength);
     }
 
     @Override
     public long fileBytes() {
-        return backingStore.fileBytes() + (madeId == 0 ? 0 : (long) WalFiles.COUNT * files.fileBytes());
+        return backingStore.fileBytes() + (createdId == 0 ? 0 : (long) WalFiles.COUNT * files.fileBytes());
     }
 
     @Override
@@ -187,19 +187,19 @@ public final class WalStore implements OrderedStore {
     }
 
     /** Begins a transaction of the backing store that includes all pending changes. */
-    private Write beginBehind(long bytes, boolean makesSpace) throws LogDbException {
+    private Write beginDirect(long bytes, boolean makesSpace) throws LogDbException {
         awaitCheckpoint();
-        hasRoom = false;
-        refused = true;
-        fileId = madeId;
-        PendingChanges now = waiting;
+        spaceReserved = false;
+        directUncommitted = true;
+        fileId = createdId;
+        PendingChanges now = pending;
         Write txn = backingStore.beginWrite(bytes + now.cost(), makesSpace);
         if (now.isEmpty()) {
-            return new Direct(txn);
+            return new DirectWrite(txn);
         }
         try {
             now.applyTo(txn, scratch);
-            return new Direct(txn);
+            return new DirectWrite(txn);
         } catch (LogDbException | RuntimeException e) {
             txn.close();
             throw e;
@@ -207,24 +207,24 @@ public final class WalStore implements OrderedStore {
     }
 
     /** A direct transaction is durable, so nothing is pending. */
-    private void onCommittedBehind() {
-        waiting = new PendingChanges(null, new Changes());
+    private void onDirectCommit() {
+        pending = new PendingChanges(null, new Changes());
         position = 0;
         inUse = fileId != 0;
-        refused = false;
+        directUncommitted = false;
         directCommits++;
-        if (madeId == 0 && directCommits == makesFilesAt) {
-            makesFilesAt *= 2;
-            background.start(this::makeFiles);
+        if (createdId == 0 && directCommits == createFilesAt) {
+            createFilesAt *= 2;
+            background.start(this::createFiles);
         }
     }
 
-    private void makeFiles() {
-        if (madeId != 0) {
+    private void createFiles() {
+        if (createdId != 0) {
             return; // a slow earlier attempt has created them
         }
         try {
-            madeId = files.make();
+            createdId = files.create();
         } catch (IOException e) {
             // perhaps a full disk; the store works without a WAL, and retries later
         }
@@ -255,8 +255,8 @@ public final class WalStore implements OrderedStore {
         }
         position += length;
         commitsInFiles = ++fileCommits;
-        waiting.newer().addAll(changes);
-        if (waiting.newer().cost() >= limits.takenBytes && waiting.older() == null) {
+        pending.newer().addAll(changes);
+        if (pending.newer().cost() >= limits.checkpointBytes && pending.older() == null) {
             checkpoint();
         }
         return true;
@@ -266,12 +266,12 @@ public final class WalStore implements OrderedStore {
      * Switches files if the record does not fit. Returns false if the other file could not be checkpointed for lack of
      * space.
      */
-    private boolean makeRoom(long bytes) throws LogDbException {
+    private boolean switchFileIfFull(long bytes) throws LogDbException {
         if (position + bytes <= files.fileBytes()) {
             return true;
         }
         awaitCheckpoint();
-        if (waiting.older() != null) {
+        if (pending.older() != null) {
             return false;
         }
         checkpoint();
@@ -283,8 +283,8 @@ public final class WalStore implements OrderedStore {
      * checkpointed.
      */
     private void checkpoint() {
-        Changes older = waiting.newer();
-        waiting = new PendingChanges(older, new Changes());
+        Changes older = pending.newer();
+        pending = new PendingChanges(older, new Changes());
         file = 1 - file;
         position = 0;
         background.start(() -> checkpoint(older));
@@ -296,10 +296,10 @@ public final class WalStore implements OrderedStore {
                 older.applyTo(txn, scratch);
                 txn.commit();
             }
-            hasRoom = backingStore.reserve(roomNeeded(), true);
-            waiting = new PendingChanges(null, waiting.newer()); // last: the writer may now use the backing store
+            spaceReserved = backingStore.reserve(bytesToReserve(), true);
+            pending = new PendingChanges(null, pending.newer()); // last: the writer may now use the backing store
         } catch (StoreFullException e) {
-            hasRoom = false; // the changes stay pending, and the next transaction writes them directly
+            spaceReserved = false; // the changes stay pending, and the next transaction writes them directly
         } catch (LogDbException e) {
             failure = e;
         } catch (RuntimeException e) {
@@ -309,7 +309,7 @@ public final class WalStore implements OrderedStore {
 
     /** Waits until no checkpoint is writing to the backing store. */
     private void awaitCheckpoint() throws LogDbException {
-        if (waiting.older() != null) {
+        if (pending.older() != null) {
             background.await();
         }
         checkUsable();
@@ -323,7 +323,7 @@ public final class WalStore implements OrderedStore {
     }
 
     /** The size of both files, plus a quarter for tree pages. */
-    private long roomNeeded() {
+    private long bytesToReserve() {
         return (long) WalFiles.COUNT * files.fileBytes() * 5 / 4;
     }
 
@@ -331,15 +331,15 @@ public final class WalStore implements OrderedStore {
      * A transaction for the WAL, buffered in memory. If it is too large at commit, it goes directly to the backing
      * store.
      */
-    private final class Small implements Write {
+    private final class WalWrite implements Write {
         private final boolean makesSpace;
         private final Changes changes = new Changes();
-        private final PendingChanges before = waiting;
+        private final PendingChanges before = pending;
 
         /** Begun on the first read of a key that is neither changed nor pending. */
         private @Nullable Read view;
 
-        private Small(boolean makesSpace) {
+        private WalWrite(boolean makesSpace) {
             this.makesSpace = makesSpace;
         }
 
@@ -370,7 +370,7 @@ public final class WalStore implements OrderedStore {
 
         @Override
         public void scan(DirectBuffer from, int keyLength, Visitor visitor) {
-            throw OverlayView.scansNothing();
+            throw OverlayView.scanUnsupported();
         }
 
         @Override
@@ -391,12 +391,12 @@ public final class WalStore implements OrderedStore {
         @Override
         public void commit() throws LogDbException {
             close();
-            long bytes = CommitRecord.room(changes);
+            long bytes = CommitRecord.paddedLength(changes);
             boolean fits = bytes <= Math.min(record.capacity(), files.fileBytes());
-            if (fits && makeRoom(bytes) && WalStore.this.append(changes)) {
+            if (fits && switchFileIfFull(bytes) && WalStore.this.append(changes)) {
                 return;
             }
-            try (Write txn = beginBehind(changes.cost(), makesSpace)) {
+            try (Write txn = beginDirect(changes.cost(), makesSpace)) {
                 changes.applyTo(txn, scratch);
                 txn.commit();
             }
@@ -413,10 +413,10 @@ public final class WalStore implements OrderedStore {
     }
 
     /** A transaction that bypasses the WAL. */
-    private final class Direct implements Write {
+    private final class DirectWrite implements Write {
         private final Write txn;
 
-        private Direct(Write txn) {
+        private DirectWrite(Write txn) {
             this.txn = txn;
         }
 
@@ -453,7 +453,7 @@ public final class WalStore implements OrderedStore {
         @Override
         public void commit() throws LogDbException {
             txn.commit();
-            onCommittedBehind();
+            onDirectCommit();
         }
 
         @Override

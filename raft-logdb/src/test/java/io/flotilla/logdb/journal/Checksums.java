@@ -30,9 +30,9 @@ final class Checksums {
                     buffer.putInt(JournalLayout.STATE_CRC, StateRecord.crc(value, groupId, replicaId), LE);
                 }
             }
-            case JournalLayout.SMALL_KEY -> {
-                if (value.length >= JournalLayout.SMALL_CONTENT) {
-                    byte[] content = Arrays.copyOfRange(value, JournalLayout.SMALL_CONTENT, value.length);
+            case JournalLayout.METADATA_KEY -> {
+                if (value.length >= JournalLayout.METADATA_CONTENT) {
+                    byte[] content = Arrays.copyOfRange(value, JournalLayout.METADATA_CONTENT, value.length);
                     buffer.putInt(0, MetadataRecords.crc(Arrays.copyOfRange(key, 1, key.length), content), LE);
                 }
             }
@@ -73,7 +73,7 @@ final class Checksums {
         byte kind = key.getByte(0);
         if (kind == JournalLayout.STATE_KEY && value.capacity() == JournalLayout.STATE_LENGTH) {
             sum.add(kind, value.getInt(JournalLayout.STATE_CRC, LE));
-        } else if (kind == JournalLayout.SMALL_KEY && value.capacity() >= JournalLayout.SMALL_CONTENT) {
+        } else if (kind == JournalLayout.METADATA_KEY && value.capacity() >= JournalLayout.METADATA_CONTENT) {
             sum.add(kind, value.getInt(0, LE));
         } else if (kind == JournalLayout.CHUNK_KEY
                 && key.capacity() == JournalLayout.CHUNK_KEY_LENGTH

@@ -66,7 +66,7 @@ class FormatTest {
     void theGoldenBytesOfCommitFilesAreTakenIn() throws LogDbException, IOException {
         String golden = golden(GOLDEN_WITH_FILES);
         load(golden.lines().filter(line -> !line.startsWith(FILE)).toList());
-        disk.files.make();
+        disk.files.create();
         for (String line : golden.lines().filter(line -> line.startsWith(FILE)).toList()) {
             String[] words = line.split(" ", -1);
             byte[] record = HexFormat.of().parseHex(words[2]);

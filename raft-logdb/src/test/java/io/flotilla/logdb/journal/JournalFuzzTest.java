@@ -130,7 +130,7 @@ class JournalFuzzTest {
             case 2 -> {
                 byte[] name = data.consumeString(8).getBytes(StandardCharsets.UTF_8);
                 byte[] whole = new byte[1 + name.length];
-                whole[0] = JournalLayout.SMALL_KEY;
+                whole[0] = JournalLayout.METADATA_KEY;
                 System.arraycopy(name, 0, whole, 1, name.length);
                 return whole;
             }

@@ -134,7 +134,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
     }
 
     @Override
-    public int room(int keyLength, int valueLength) {
+    public int diskBytes(int keyLength, int valueLength) {
         return valueLength < PAGE / 2 ? keyLength + valueLength + 10 : (valueLength + 16 + PAGE - 1) / PAGE * PAGE;
     }
 
@@ -142,7 +142,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
     public synchronized long fileBytes() {
         long sum = 0;
         for (Map.Entry<byte[], byte[]> entry : committed.entrySet()) {
-            sum += room(entry.getKey().length, entry.getValue().length);
+            sum += diskBytes(entry.getKey().length, entry.getValue().length);
         }
         return sum;
     }

@@ -45,8 +45,8 @@ public final class InterruptedStore implements OrderedStore {
     }
 
     @Override
-    public int room(int keyLength, int valueLength) {
-        return store.room(keyLength, valueLength);
+    public int diskBytes(int keyLength, int valueLength) {
+        return store.diskBytes(keyLength, valueLength);
     }
 
     @Override

@@ -83,7 +83,7 @@ public final class InMemoryCommitFiles implements WalFiles {
     }
 
     @Override
-    public long make() throws IOException {
+    public long create() throws IOException {
         if (full) {
             throw new IOException("memory is full");
         }

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /** Logs at most one warning per second, because peers control how often warnings occur. Owned by the event loop. */
-final class QuietLog {
+final class RateLimitedLog {
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final Logger logger;
@@ -14,7 +14,7 @@ final class QuietLog {
     private long lastNs;
     private long suppressed;
 
-    QuietLog(Logger logger, Clock clock) {
+    RateLimitedLog(Logger logger, Clock clock) {
         this.logger = logger;
         this.clock = clock;
     }

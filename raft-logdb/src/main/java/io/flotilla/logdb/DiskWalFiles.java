@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The WAL files in a store's directory. Each is created atomically at its full size. A write therefore never extends a
  * file and, except on copy-on-write file systems, needs no space, so an fsync has only the data to flush.
  */
-final class DiskCommitFiles implements WalFiles {
+final class DiskWalFiles implements WalFiles {
     static final List<String> NAMES = List.of("commits0.log", "commits1.log");
 
     /** The temporary name of a file that is being created. Its contents are ignored. */
@@ -29,7 +29,7 @@ final class DiskCommitFiles implements WalFiles {
     /**
      * The files are created only if the free space is this multiple of their size. Scarce space is left for the logs.
      */
-    private static final int ROOM = 4;
+    private static final int FREE_SPACE_FACTOR = 4;
 
     private final Path directory;
 
@@ -39,7 +39,7 @@ final class DiskCommitFiles implements WalFiles {
     private final @Nullable UninterruptibleFile[] open = new UninterruptibleFile[COUNT];
 
     /** @param fileBytes the size of newly created files */
-    DiskCommitFiles(Path directory, int fileBytes) {
+    DiskWalFiles(Path directory, int fileBytes) {
         this.directory = directory;
         this.fileBytes = fileBytes;
     }
@@ -55,9 +55,9 @@ final class DiskCommitFiles implements WalFiles {
     }
 
     @Override
-    public long make() throws IOException {
+    public long create() throws IOException {
         close();
-        long needed = (long) ROOM * COUNT * fileBytes;
+        long needed = (long) FREE_SPACE_FACTOR * COUNT * fileBytes;
         long free = Files.getFileStore(directory).getUsableSpace();
         if (free < needed) {
             throw new IOException(
@@ -102,7 +102,7 @@ final class DiskCommitFiles implements WalFiles {
                 at += channel.write(record, at);
             }
         } catch (IOException e) {
-            throw SystemErrors.isNoRoom(e) ? new Full(e) : e;
+            throw SystemErrors.isOutOfSpace(e) ? new Full(e) : e;
         }
     }
 

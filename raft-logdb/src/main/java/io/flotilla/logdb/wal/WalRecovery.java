@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each record was synced before the next was written. A torn last record was thus never acknowledged, whereas a gap
  * before a valid record is corruption.
  */
-final class CommitRecovery {
+final class WalRecovery {
     /** A whole record, and the content of its file. */
     private record Found(CommitRecord record, int file, ByteBuffer content) {}
 
@@ -32,7 +32,7 @@ final class CommitRecovery {
     private final TreeMap<Long, Found> found = new TreeMap<>();
 
     /** @param scratch for keys, in memory that the store accepts */
-    CommitRecovery(OrderedStore backingStore, WalFiles files, MutableDirectBuffer scratch) {
+    WalRecovery(OrderedStore backingStore, WalFiles files, MutableDirectBuffer scratch) {
         this.backingStore = backingStore;
         this.files = files;
         this.scratch = scratch;
