@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
-/** Many seeds, as many at a time as there are threads: each world has its own, and they share nothing. */
+/** Runs many seeds in parallel. Each world runs on one thread, and shares nothing with the others. */
 public final class Campaign {
     /**
      * A seed whose run failed.
@@ -18,16 +18,16 @@ public final class Campaign {
     public record Failure(long seed, Throwable cause) {}
 
     /**
-     * All runs together.
+     * The totals of a campaign.
      *
-     * @param seeds how many were run
-     * @param events of those that did not fail
-     * @param faults injected in them
-     * @param virtualNs time that passed in them
-     * @param operations of clients that succeeded in them
-     * @param undecided runs in which it was too costly to decide whether what clients saw is linearizable
-     * @param threadNs processor time that the threads had
-     * @param failures in the order of their seeds
+     * @param seeds the number of seeds run
+     * @param events the events of the runs that passed
+     * @param faults the faults injected in those runs
+     * @param virtualNs their virtual time
+     * @param operations their successful client operations
+     * @param undecided the runs whose linearizability check was too expensive to finish
+     * @param threadNs the CPU time of all threads
+     * @param failures in seed order
      */
     public record Result(
             long seeds,
@@ -117,7 +117,7 @@ public final class Campaign {
         Throwable cause = null;
         try {
             report = run.apply(seed);
-        } catch (Throwable e) { // a seed that ends in any way but a report has failed
+        } catch (Throwable e) { // any exception or error fails the seed
             cause = e;
         }
         synchronized (this) {

@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** One life of a host's end of the simulated network. */
+/** The simulated transport of one process. */
 final class Endpoint implements Transport {
     /** Longest pause before a connection is tried again. */
     private static final long RECONNECT_NS = 60_000_000;
@@ -39,17 +39,17 @@ final class Endpoint implements Transport {
     private @Nullable TransportListener listener;
     private boolean closed;
 
-    /** Where it listens. */
+    /** The listen address. */
     private final String address;
-    /** Where others are; null where every host is found by its number. */
+    /** The peer addresses; null if hosts are found by number. */
     private @Nullable Map<String, List<String>> book;
 
-    /** One that finds every host, whatever its address. */
+    /** Creates an endpoint that finds every host, regardless of addresses. */
     Endpoint(World world, SimHost host) {
         this(world, host, host + ":1", false);
     }
 
-    /** @param byAddress finds others only where they listen */
+    /** @param byAddress whether peers are reachable only at their listen addresses */
     Endpoint(World world, SimHost host, String address, boolean byAddress) {
         this.address = address;
         this.book = byAddress ? Map.of() : null;
@@ -62,7 +62,7 @@ final class Endpoint implements Transport {
         }
     }
 
-    /** When the last of the frames that are on their way to others, as far as they can arrive, is there. */
+    /** The arrival time of the last frame in flight on a link that is not cut. */
     long lastArrivalNs(long nowNs) {
         long last = nowNs;
         for (Lane lane : lanes) {
@@ -73,18 +73,18 @@ final class Endpoint implements Transport {
         return last;
     }
 
-    /** A connection to another host, being made or up. */
+    /** An outbound connection, established or being dialled. */
     private static final class Lane {
         final int target;
 
         @Nullable
         Endpoint connectedTo;
-        /** Counts connections: a frame belongs to the one that it was sent on. */
+        /** The connection's generation. Frames of an earlier one are dropped. */
         long connection;
 
         long lastArrivalNs;
         long sent;
-        /** Frames on the way, of the present connection. */
+        /** Frames in flight on the current connection. */
         long underWay;
 
         long dropped;
@@ -207,7 +207,7 @@ final class Endpoint implements Transport {
         }
     }
 
-    /** Sends what no engine sends, as far as there is a connection. */
+    /** Sends a forged frame, if there is a connection. */
     void forge(int target, FrameParts frame) {
         Lane lane = lanes[target];
         if (!closed && lane.connectedTo != null) {
@@ -215,7 +215,10 @@ final class Endpoint implements Transport {
         }
     }
 
-    /** Message by message only what Raft must bear is lost, doubled or reordered: requests come once or not at all, as on connections. */
+    /**
+     * Without TCP semantics, only Raft messages are lost, duplicated or reordered. Requests arrive at most once, as on
+     * a real connection.
+     */
     private void transmit(Lane lane, byte[] bytes) {
         Link link = network.between(host.index(), lane.target);
         long now = world.nowNs();
@@ -258,7 +261,7 @@ final class Endpoint implements Transport {
 
     @Override
     public void flush() {
-        // every frame is on its way at once
+        // frames are transmitted when they are sent
     }
 
     @Override
@@ -290,7 +293,7 @@ final class Endpoint implements Transport {
         vanish();
     }
 
-    /** Ends at once: nothing is told to this host any more. */
+    /** Closes at once, with no further calls to the listener. */
     void vanish() {
         if (!closed) {
             closed = true;
@@ -298,7 +301,7 @@ final class Endpoint implements Transport {
         }
     }
 
-    /** The connection to a host, if there is one, breaks, and is made again after a pause. @return false if there was none */
+    /** Breaks the connection to a host, and redials after a pause. Returns false if there was none. */
     boolean lose(int target, String problem) {
         Lane lane = lanes[target];
         boolean connected = !closed && lane.connectedTo != null;
@@ -308,7 +311,7 @@ final class Endpoint implements Transport {
         return connected;
     }
 
-    /** The process behind a connection is gone; this end notices after a while, unless something else breaks it before. */
+    /** The peer's process has ended. This end notices after {@code noticeNs}, unless the connection breaks earlier. */
     void loseLater(Endpoint gone, long noticeNs) {
         Lane lane = lanes[gone.host.index()];
         if (lane.connectedTo != gone) {
@@ -322,7 +325,7 @@ final class Endpoint implements Transport {
         });
     }
 
-    /** True if it has a connection to the process that runs there now. */
+    /** Whether it is connected to that host's current process. */
     boolean reaches(SimHost other) {
         Endpoint end = lanes[other.index()].connectedTo;
         return end != null && !end.closed;
@@ -381,9 +384,10 @@ final class Endpoint implements Transport {
     }
 
     /**
-     * What the engine says to a handshake. Whoever was not called, or comes with another store than was met before, is refused by each side, whatever the other one says.
+     * Passes a handshake to the engine. Each side must by itself refuse a wrong host, or a known host with another
+     * store.
      *
-     * @return null if it accepts it
+     * @return null if the engine accepts it
      */
     private @Nullable HandshakeRefusedException judge(
             Endpoint from, byte[] handshake, @Nullable String called, boolean stranger) {
@@ -409,7 +413,7 @@ final class Endpoint implements Transport {
         return present;
     }
 
-    /** A frame on its way. */
+    /** A frame in flight. */
     private final class Delivery extends SimEvent {
         private final Lane lane;
         private final long connection;
@@ -439,11 +443,11 @@ final class Endpoint implements Transport {
             }
         }
 
-        /** A connection keeps its frames while it lasts; single messages are gone. */
+        /** With TCP semantics, frames wait until the connection times out. Otherwise Raft messages are lost. */
         private void whileCut(Link link, long now) {
             if (!world.shape().is(Setting.TCP)) {
                 if (bytes.length <= FrameCodec.TYPE_OFFSET || !isRaft(bytes)) {
-                    lose(lane.target, "cut"); // what is no Raft message is lost with its connection only
+                    lose(lane.target, "cut"); // other frames are lost only with their connection
                 } else {
                     lane.underWay--;
                 }

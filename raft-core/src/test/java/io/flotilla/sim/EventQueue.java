@@ -3,7 +3,9 @@ package io.flotilla.sim;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The future, in order: a binary heap, because nearly all of a simulation's own time is spent here. */
+/**
+ * The pending events in time order. It is a binary heap, because nearly all of the simulator's own time is spent here.
+ */
 final class EventQueue {
     private @Nullable SimEvent[] heap = new SimEvent[1024];
     private int size;

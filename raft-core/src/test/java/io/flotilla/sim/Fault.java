@@ -5,7 +5,7 @@ import io.flotilla.sim.fault.Parameter;
 import java.util.Arrays;
 import java.util.List;
 
-/** A fault of a scenario: when, what, and its numbers. */
+/** A fault of a scenario: its position, kind and parameters. */
 public final class Fault {
     private final long atEvent;
     private final FaultKind kind;
@@ -22,7 +22,7 @@ public final class Fault {
         this.numbers = numbers.clone();
     }
 
-    /** A fault of a kind in a world of that shape, by chance. */
+    /** Draws a fault of this kind with random parameters that fit the shape. */
     public static Fault draw(long atEvent, FaultKind kind, Shape shape, SeededNumbers numbers) {
         long[] drawn = new long[kind.parameters().size()];
         for (int i = 0; i < drawn.length; i++) {
@@ -47,7 +47,7 @@ public final class Fault {
         return kind.isPossibleIn(world.shape()) && kind.inject(world, numbers.clone());
     }
 
-    /** True if its hosts and groups are there in a world of that shape. */
+    /** Whether its hosts and groups exist in that shape. */
     boolean fits(Shape shape) {
         List<Parameter> parameters = kind.parameters();
         for (int i = 0; i < numbers.length; i++) {

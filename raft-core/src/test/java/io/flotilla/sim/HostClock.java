@@ -2,7 +2,7 @@ package io.flotilla.sim;
 
 import io.flotilla.spi.Clock;
 
-/** One host's monotonic clock: it began anywhere, and runs a little fast or slow. */
+/** One host's monotonic clock, with an arbitrary origin and a small drift. */
 final class HostClock implements Clock {
     private static final long MILLION = 1_000_000;
 
@@ -11,7 +11,7 @@ final class HostClock implements Clock {
     private long localBaseNs;
     private long ppm;
 
-    /** @param localBaseNs what it shows now */
+    /** @param localBaseNs the clock's current reading */
     HostClock(World world, long localBaseNs, long ppm) {
         this.world = world;
         this.worldBaseNs = world.nowNs();
@@ -24,14 +24,14 @@ final class HostClock implements Clock {
         return local(world.nowNs());
     }
 
-    /** From now on it gains (loses) so many millionths. */
+    /** Sets the drift in parts per million. */
     void setRate(long newPpm) {
         localBaseNs = nanoTime();
         worldBaseNs = world.nowNs();
         ppm = newPpm;
     }
 
-    /** From now on it shows so much more. Less is what no clock of a process may do. */
+    /** Moves the clock. A negative jump breaks monotonicity, which a real clock must not do. */
     void jump(long ns) {
         localBaseNs += ns;
     }

@@ -10,30 +10,30 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 
-/** The disks of one host's state machines, over all its lives, and what is still to go wrong with them. */
+/** The disks of one host's state machines, which outlive its processes, and their pending faults. */
 public final class HostMachines {
     private final BooleanSupplier full;
-    /** Told the group, and after how long its process is to be started again. */
+    /** Receives the group of a failure, and the delay until the process restarts. */
     private final ObjLongConsumer<Long> onFailure;
 
     private final Map<Long, MachineDisk> disks = new TreeMap<>();
-    /** Groups whose machine throws at its next update, and how long after it the process is started again. */
+    /** Groups whose state machine throws at its next update, with the delay until the process restarts. */
     private final Map<Long, Long> failing = new TreeMap<>();
     /** As {@link #failing}, at its next sync. */
     private final Map<Long, Long> failingSyncs = new TreeMap<>();
-    /** What machines do first when they are called. */
+    /** Actions that run at the start of a state machine call. */
     private final Map<Due, Runnable> due = new HashMap<>();
 
-    /** Groups whose machine is in the middle of that. */
+    /** Groups whose state machine is running such an action. */
     private final Set<Long> busy = new TreeSet<>();
 
     private long failures;
-    /** Groups of which the machine's disk, or the log's, has lost something: what is left of both need not fit. */
+    /** Groups that have lost data on the state machine's or the log's disk, so that the two may not match. */
     private final Set<Long> torn = new TreeSet<>();
-    /** Groups whose machine has kept what its log lost. */
+    /** Groups whose state machine has entries that the log has lost. */
     private final Set<Long> ahead = new TreeSet<>();
 
-    /** Groups whose machine has refused to open, which nobody has heard yet. */
+    /** Groups whose state machine has failed to open, until {@link #mayBeRefused} is asked. */
     private final Set<Long> unopened = new TreeSet<>();
 
     private record Due(MachineCall call, long group) {}
@@ -43,32 +43,32 @@ public final class HostMachines {
         this.onFailure = onFailure;
     }
 
-    /** What survives the process of a group's machine. */
+    /** The disk of a group's state machine. */
     public MachineDisk disk(long group) {
         return disks.computeIfAbsent(group, g -> new MachineDisk(full, () -> take(failingSyncs, group)));
     }
 
-    /** How often any of them was synced. */
+    /** The total number of syncs. */
     public long syncs() {
         return disks.values().stream().mapToLong(MachineDisk::syncs).sum();
     }
 
-    /** The next update of a group's machine throws; the process is started again so long after it. */
+    /** Makes the next update of a group's state machine throw. The process restarts {@code restartNs} later. */
     public void failNextUpdate(long group, long restartNs) {
         failing.put(group, restartNs);
     }
 
-    /** The next sync of a group's machine fails; the process is started again so long after it. */
+    /** Makes the next sync of a group's state machine fail. The process restarts {@code restartNs} later. */
     public void failNextSync(long group, long restartNs) {
         failingSyncs.put(group, restartNs);
     }
 
-    /** When a group's machine is next called so, it does this first: it may take its time, or throw. */
+    /** Runs an action at the start of the next such call of a group's state machine. It may let time pass, or throw. */
     public void beforeNext(MachineCall call, long group, Runnable what) {
         due.put(new Due(call, group), what);
     }
 
-    /** A machine is called. What this throws, it throws. */
+    /** Runs the pending faults for a call. The state machine throws whatever this throws. */
     void before(MachineCall call, long group) {
         boolean fails = call == MachineCall.UPDATE && take(failing, group);
         Runnable first = due.remove(new Due(call, group));
@@ -85,17 +85,17 @@ public final class HostMachines {
         }
     }
 
-    /** True while a group's machine has not returned from a call: nobody can close it. */
+    /** Whether a call of the group's state machine is in progress, so that it cannot be closed. */
     boolean isBusy(long group) {
         return busy.contains(group);
     }
 
-    /** True while any of them has not. */
+    /** Whether a call of any state machine is in progress. */
     boolean anyIsBusy() {
         return !busy.isEmpty();
     }
 
-    /** The next such call of a group's machine throws. */
+    /** Makes the next such call of a group's state machine throw. */
     public void failNext(MachineCall call, long group) {
         beforeNext(call, group, () -> {
             if (call == MachineCall.OPEN) {
@@ -105,7 +105,7 @@ public final class HostMachines {
         });
     }
 
-    /** Throws what a machine may throw: anything. */
+    /** Alternates between an exception and an error, because a state machine may throw either. */
     private void fail(MachineCall call) {
         String words = "this machine was told to fail: " + call;
         failures++;
@@ -123,14 +123,14 @@ public final class HostMachines {
         return restartNs != null;
     }
 
-    /** Nothing that was still to go wrong does. */
+    /** Cancels all pending faults. */
     public void calm() {
         due.clear();
         failing.clear();
         failingSyncs.clear();
     }
 
-    /** Power is cut. */
+    /** Simulates a power failure. */
     void crash(SeededNumbers numbers) {
         disks.values().forEach(disk -> disk.crash(numbers));
     }
@@ -140,22 +140,22 @@ public final class HostMachines {
         disks.values().forEach(disk -> disk.release(numbers));
     }
 
-    /** One of them has only the oldest so many of a hundred records left. */
+    /** Truncates a state machine's disk to the oldest {@code keptPercent} percent of its records. */
     void lose(long group, long keptPercent) {
         torn.add(group);
         if (keptPercent == 0) {
-            disks.remove(group); // whoever held the old one holds nothing of this host's
+            disks.remove(group); // a holder of the old disk no longer affects this host
         } else {
             disk(group).keep(keptPercent);
         }
     }
 
-    /** All are gone. */
+    /** Deletes all disks. */
     void wipe() {
         disks.clear();
     }
 
-    /** Logs of their groups are gone, and they are not. */
+    /** The logs were wiped, but the state machines' disks were kept. */
     void onLogsWiped() {
         disks.forEach((group, disk) -> {
             if (!disk.entries().isEmpty()) {
@@ -165,13 +165,16 @@ public final class HostMachines {
         });
     }
 
-    /** True if a replica of the group may be refused: its machine and its log do not fit, or the machine has just refused to open. */
+    /**
+     * Whether a start may be refused: the state machine and the log may not match, or the state machine has just
+     * failed to open.
+     */
     boolean mayBeRefused(long group) {
         boolean refused = unopened.remove(group);
         return refused || torn.contains(group);
     }
 
-    /** True if it must be refused: its machine knows what its log does not. */
+    /** Whether a start must be refused, because the state machine is ahead of its log. */
     boolean isAhead(long group) {
         return ahead.contains(group) && disk(group).holdsSynced();
     }

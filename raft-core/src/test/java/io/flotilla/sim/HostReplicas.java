@@ -16,9 +16,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Which replicas a host holds, and how they are started: as founders, or where members change as one that its group takes in. */
+/** Tracks and starts a host's replicas: as initial members or, if memberships change, as joining replicas. */
 final class HostReplicas {
-    /** Before a start is tried again that came too early. */
+    /** The delay before retrying a start that came too early. */
     private static final long RETRY_NS = 100_000_000;
 
     private final World world;
@@ -50,7 +50,10 @@ final class HostReplicas {
         return groups;
     }
 
-    /** How a replica of the group is started here; null if it never is. A founder that is gone is none any more. */
+    /**
+     * The configuration for starting the group's replica here; null if it is never started. A removed initial member
+     * can only join.
+     */
     private @Nullable GroupConfig config(long group) {
         long replica = of(group);
         Map<Long, String> founders = world.shape().founders(group);
@@ -60,7 +63,10 @@ final class HostReplicas {
         return world.shape().changesMembers() ? world.shape().group(group, GroupConfig.JOINING, null) : null;
     }
 
-    /** Starts this host's replica of a group, if it has one or may get one, and it does not run. @return true if it runs now */
+    /**
+     * Starts this host's replica of a group, if it has or may get one that is not running. Returns true if it was
+     * started.
+     */
     boolean start(long group) {
         NodeHost running = host.node();
         GroupConfig config = config(group);
@@ -73,7 +79,7 @@ final class HostReplicas {
         try {
             running.startReplica(config, machine(group));
             if (config.replicaId() == GroupConfig.JOINING && !runs(group)) {
-                return false; // it waits for the group
+                return false; // it waits for an invitation
             }
             expect(
                     !host.machines().isAhead(group),
@@ -85,7 +91,7 @@ final class HostReplicas {
                     "starts group " + group + " anew beside its record");
             return true;
         } catch (FlotillaException.InvalidRequest e) {
-            world.after(RETRY_NS, () -> start(group)); // the stop before it is not over yet
+            world.after(RETRY_NS, () -> start(group)); // the previous stop has not finished
         } catch (FlotillaException.Unavailable e) {
             mustBeClosed(group, "was refused");
             expect(
@@ -98,14 +104,17 @@ final class HostReplicas {
         return false;
     }
 
-    /** After what was done with a replica, nothing runs user code for it any more: its machine was closed, if it was ever made. */
+    /** Checks that the replica's state machine is closed, if it was ever created. {@code done} names the cause. */
     void mustBeClosed(long group, String done) {
         boolean open =
                 world.facts().hasOpenMachine(host, group) && !host.machines().isBusy(group);
         expect(!open, Invariant.BOUNDED, "leaves the machine of group " + group + " open: it " + done);
     }
 
-    /** Tries to start this host's replica of a group, which it has held and which does not run, with founders that are others, and as another of the group's. It must be refused. */
+    /**
+     * Tries to restart a stopped replica with other initial members, and with another replica id. Both must be
+     * refused.
+     */
     void startWrongly(long group) {
         NodeHost running = host.node();
         GroupConfig config = config(group);
@@ -123,7 +132,7 @@ final class HostReplicas {
         }
     }
 
-    /** Tries to start what contradicts the record: nothing may come of it. */
+    /** Checks that a configuration that contradicts the stored record is refused. */
     void mustRefuse(NodeHost running, GroupConfig wrong) {
         try {
             running.startReplica(wrong, machine(wrong.groupId()));

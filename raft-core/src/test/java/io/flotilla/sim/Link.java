@@ -1,6 +1,6 @@
 package io.flotilla.sim;
 
-/** The way from one host to another, and what is wrong with it now. Everything wrong ends by itself at a time. */
+/** The one-way network path between two hosts, and its current faults. Each timed fault ends by itself. */
 public final class Link {
     long cutUntilNs;
     long clogUntilNs;
@@ -20,12 +20,12 @@ public final class Link {
     private long narrowUntilNs;
     private long narrowFrames;
 
-    /** Nothing gets through for a while; what is on its way waits (on a connection) or is lost (message by message). */
+    /** Cuts the link. Frames in flight wait with TCP semantics, and are lost otherwise. */
     public void cut(long untilNs) {
         cutUntilNs = Math.max(cutUntilNs, untilNs);
     }
 
-    /** Frames arrive late and all together. */
+    /** Holds frames until then, and delivers them together. */
     public void clog(long untilNs) {
         clogUntilNs = Math.max(clogUntilNs, untilNs);
     }
@@ -39,40 +39,40 @@ public final class Link {
         return nowNs < dataHeldUntilNs;
     }
 
-    /** Frames vanish and nobody is told, as on a connection whose other end is gone. */
+    /** Drops frames silently, as on a half-open connection. */
     public void blackHole(long untilNs) {
         blackHoleUntilNs = Math.max(blackHoleUntilNs, untilNs);
     }
 
-    /** So many of a hundred messages vanish. */
+    /** Drops this percentage of messages. */
     public void lose(long percent, long untilNs) {
         lossPercent = percent;
         lossUntilNs = untilNs;
     }
 
-    /** So many of a hundred messages come twice. */
+    /** Duplicates this percentage of messages. */
     public void repeat(long percent, long untilNs) {
         doublesPercent = percent;
         doublesUntilNs = untilNs;
     }
 
-    /** Messages overtake one another. */
+    /** Reorders messages. */
     public void disorder(long untilNs) {
         disorderUntilNs = untilNs;
     }
 
-    /** Frames take so much longer. */
+    /** Adds latency. */
     public void delay(long moreNs, long untilNs) {
         delayNs = moreNs;
         delayUntilNs = untilNs;
     }
 
-    /** One bit of the next frame is turned. */
+    /** Flips one bit of the next frame. */
     public void flipNext() {
         flipNext = true;
     }
 
-    /** Of the next frame only the beginning arrives, and the end of the connection behind it. */
+    /** Truncates the next frame, and breaks the connection after it. */
     public void cutNext() {
         cutNext = true;
     }
@@ -82,7 +82,7 @@ public final class Link {
         strayNext = true;
     }
 
-    /** For a while, what the far end asks of others is answered this way, in their place. */
+    /** Sends forged responses over this link, to the requests that its receiver sends to other hosts. */
     public void forgeAnswers(long untilNs) {
         forgedUntilNs = Math.max(forgedUntilNs, untilNs);
     }
@@ -91,13 +91,13 @@ public final class Link {
         return nowNs < forgedUntilNs;
     }
 
-    /** For a while, no more than so many frames are on the way at a time. */
+    /** Limits the number of frames in flight. */
     public void narrow(long frames, long untilNs) {
         narrowFrames = frames;
         narrowUntilNs = untilNs;
     }
 
-    /** True if so many frames on the way leave room for another. */
+    /** Whether another frame fits, given the number in flight. */
     boolean hasRoom(long nowNs, long underWay) {
         return nowNs >= narrowUntilNs || underWay < narrowFrames;
     }
@@ -144,7 +144,7 @@ public final class Link {
         return flip;
     }
 
-    /** Nothing is wrong any more. */
+    /** Ends all faults. */
     void heal() {
         cutUntilNs = 0;
         clogUntilNs = 0;

@@ -9,7 +9,7 @@ import io.flotilla.spi.FrameParts;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Links between all hosts, and who listens. Frames travel as bytes. */
+/** The links between all hosts, and their listening endpoints. Frames travel as bytes. */
 public final class Network {
     private final World world;
     private final Link[][] links;
@@ -38,17 +38,20 @@ public final class Network {
         return observer;
     }
 
-    /** The way from one host to another, by numbers from 1. */
+    /** The link between two hosts, numbered from 1. */
     public Link link(long from, long to) {
         return links[(int) from - 1][(int) to - 1];
     }
 
-    /** The way from one host to another, by numbers from 0. */
+    /** The link between two hosts, numbered from 0. */
     Link between(int from, int to) {
         return links[from][to];
     }
 
-    /** Cuts both ways between hosts on different sides; bit i of {@code side} is host i + 1's side. @return false if all are on one side */
+    /**
+     * Partitions the hosts in two. Bit i of {@code side} is the side of host i + 1. Returns false if all are on one
+     * side.
+     */
     public boolean split(long side, long untilNs) {
         int hosts = endpoints.length;
         boolean apart = false;
@@ -63,7 +66,7 @@ public final class Network {
         return apart;
     }
 
-    /** Cuts every way. */
+    /** Cuts every link. */
     public void cutAll(long untilNs) {
         for (Link[] row : links) {
             for (Link link : row) {
@@ -72,7 +75,7 @@ public final class Network {
         }
     }
 
-    /** Every way takes so much longer. */
+    /** Adds latency to every link. */
     public void delayAll(long moreNs, long untilNs) {
         for (Link[] row : links) {
             for (Link link : row) {
@@ -81,13 +84,13 @@ public final class Network {
         }
     }
 
-    /** The connection from one host to another, if there is one, breaks; what is on its way is lost. @return false if there was none */
+    /** Resets a connection, losing its frames in flight. Returns false if there was none. */
     public boolean reset(long from, long to) {
         Endpoint endpoint = endpoints[(int) from - 1];
         return endpoint != null && endpoint.lose((int) to - 1, "reset");
     }
 
-    /** A frame that no engine sent comes over the connection from one host to another, if there is one. */
+    /** Sends a forged frame over the connection between two hosts, if there is one. */
     public void forge(long from, long to, FrameParts frame) {
         Endpoint endpoint = endpoints[(int) from - 1];
         if (endpoint != null) {
@@ -95,7 +98,7 @@ public final class Network {
         }
     }
 
-    /** True if somebody forges answers to what a host asks. */
+    /** Whether any host forges responses to this host's requests. */
     boolean isOverheard(int from) {
         for (Link[] row : links) {
             if (row[from].forgesAnswers(world.nowNs())) {
@@ -105,7 +108,7 @@ public final class Network {
         return false;
     }
 
-    /** A request leaves one host for another: whoever forges answers to it does so now. */
+    /** Sends the forged responses to a request. */
     void onRequest(int from, int to, HostRequest request) {
         for (int other = 0; other < endpoints.length; other++) {
             if (other != to && links[other][from].forgesAnswers(world.nowNs())) {
@@ -135,7 +138,7 @@ public final class Network {
         }
     }
 
-    /** When everything that is on its way now is there: what was clogged on a connection comes late, and all behind it. */
+    /** When all frames now in flight will have arrived, including those behind a clog. */
     public long lastArrivalNs() {
         long last = world.nowNs();
         for (Endpoint endpoint : endpoints) {
@@ -144,7 +147,7 @@ public final class Network {
         return last;
     }
 
-    /** Nothing gets to or from a host, ever. */
+    /** Isolates a host until the next {@link #heal}. */
     public void banish(int host) {
         for (int other = 0; other < endpoints.length; other++) {
             links[host][other].cut(Long.MAX_VALUE);
@@ -156,7 +159,7 @@ public final class Network {
         endpoints[endpoint.host().index()] = endpoint;
     }
 
-    /** A host's process is gone. Others notice at once, or only when they have waited long enough. */
+    /** A host's process has ended. Each peer notices at once or after a random delay. */
     void gone(Endpoint endpoint) {
         int host = endpoint.host().index();
         if (endpoints[host] == endpoint) {
@@ -171,7 +174,7 @@ public final class Network {
         }
     }
 
-    /** True if each of them has a connection to each other one's present process: what one asks of another now is not lost. */
+    /** Whether each host is connected to every other one's current process, so that a request sent now is not lost. */
     public boolean areConnected(List<SimHost> hosts) {
         for (SimHost from : hosts) {
             Endpoint end = listening(from.index());
@@ -182,7 +185,7 @@ public final class Network {
         return true;
     }
 
-    /** Who listens as that host; null for nobody. */
+    /** That host's endpoint; null if it is not listening. */
     @org.jspecify.annotations.Nullable
     Endpoint listening(int host) {
         return endpoints[host];

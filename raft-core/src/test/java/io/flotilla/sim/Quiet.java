@@ -4,7 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the engine's log silent while simulations run: they make more trouble than anybody wants to read. */
+/** Turns off the engine's log while simulations run, because injected faults would flood it. */
 public final class Quiet implements AutoCloseable {
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.flotilla");
     private final Level before = logger.getLevel();

@@ -1,14 +1,14 @@
 package io.flotilla.sim;
 
 /**
- * What a run was, when nothing was wrong with it.
+ * The summary of a run that passed.
  *
  * @param seed of the scenario
- * @param events frames delivered, timers fired, disk operations, client calls and answers
- * @param faults injected
- * @param virtualNs time that passed in it
- * @param operations of clients that succeeded
- * @param judged false if it was too costly to decide whether what clients saw is linearizable
+ * @param events frames delivered, timers fired, disk operations, client calls and responses
+ * @param faults the faults injected
+ * @param virtualNs the virtual time of the run
+ * @param operations the successful client operations
+ * @param judged false if the linearizability check was too expensive to finish
  * @param hash over all events and their order
  */
 public record RunReport(

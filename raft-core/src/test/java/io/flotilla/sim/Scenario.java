@@ -7,15 +7,15 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Everything that decides a simulation: a seed for what is left to chance, the shape of the world, and what goes wrong when. Two runs of the
- * same scenario are the same run.
+ * Everything that determines a simulation: a seed, the shape of the world, and the faults. The same scenario always
+ * gives the same run.
  *
- * @param seed of delays, elections, clients
+ * @param seed for delays, elections and clients
  * @param shape of the world
- * @param faults in the order of their events
+ * @param faults in event order
  */
 public record Scenario(long seed, Shape shape, List<Fault> faults) {
-    /** Raised when the same seed would mean another run. */
+    /** Incremented whenever a seed would produce a different run. */
     public static final int VERSION = 12;
 
     private static final int MIN_FAULTS = 60;
@@ -25,7 +25,7 @@ public record Scenario(long seed, Shape shape, List<Fault> faults) {
         faults = List.copyOf(faults);
     }
 
-    /** The scenario that a seed stands for: swarm testing, a random part of all faults with random intensities. */
+    /** The scenario of a seed. It uses swarm testing: a random subset of the fault kinds, with random intensities. */
     public static Scenario ofSeed(long seed, long events) {
         SeededNumbers numbers = new SeededNumbers(seed ^ 0x5C3A_9D17L);
         return drawFaults(seed, Swarm.draw(numbers).with(Setting.EVENTS, events), numbers);
@@ -78,12 +78,12 @@ public record Scenario(long seed, Shape shape, List<Fault> faults) {
         return weights.length - 1;
     }
 
-    /** The same with other faults. */
+    /** Returns a copy with other faults. */
     public Scenario withFaults(List<Fault> others) {
         return new Scenario(seed, shape, others);
     }
 
-    /** The same in another shape; faults that do not fit it are left out. */
+    /** Returns a copy with another shape, without the faults that do not fit it. */
     public Scenario withShape(Shape other) {
         return new Scenario(
                 seed, other, faults.stream().filter(fault -> fault.fits(other)).toList());

@@ -10,7 +10,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scenarios as text, one line a thing:
+ * The text format of scenarios, with one item per line:
  *
  * <pre>
  * # why this scenario is kept
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * fault 120 crash host=2 ms=300
  * </pre>
  *
- * <p>The first line that is no comment names the version; settings that are left out are those of {@link Shape#plain}; faults are in the order of their events.
+ * <p>The first line that is not a comment gives the version. Omitted settings default to {@link Shape#plain}. Faults are in event order.
  */
 public final class ScenarioFile {
     private static final String FIRST_WORD = "simulation";
@@ -35,9 +35,9 @@ public final class ScenarioFile {
     }
 
     private final List<Fault> faults = new ArrayList<>();
-    /** Of each fault, its line. */
+    /** The line number of each fault. */
     private final List<Integer> faultLines = new ArrayList<>();
-    /** Settings, and the seed, that a line has given. */
+    /** The names of the settings, and the seed, that have been read. */
     private final Set<String> given = new HashSet<>();
 
     private Shape shape = Shape.plain();
@@ -62,7 +62,7 @@ public final class ScenarioFile {
         return text.toString();
     }
 
-    /** The scenario that a text says. */
+    /** Parses a scenario. */
     public static Scenario parse(String text) throws BadScenarioException {
         ScenarioFile file = new ScenarioFile();
         for (String line : text.split("\n", -1)) {

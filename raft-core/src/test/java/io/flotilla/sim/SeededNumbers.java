@@ -2,7 +2,7 @@ package io.flotilla.sim;
 
 import io.flotilla.testkit.SeededRandom;
 
-/** Random numbers of the shapes that a simulation needs, from one seed. */
+/** Seeded random numbers in the distributions that a simulation needs. */
 public final class SeededNumbers {
     private final SeededRandom random;
 
@@ -15,7 +15,7 @@ public final class SeededNumbers {
         return Math.floorMod(random.nextLong() >>> 1, bound);
     }
 
-    /** A number in {@code [min, max]}, small ones as likely as large ones: its order of magnitude is drawn first. */
+    /** A number in {@code [min, max]}, biased toward small values: its order of magnitude is drawn first. */
     public long skewed(long min, long max) {
         long top = max;
         while (top / 2 >= Math.max(min, 1) && below(2) == 0) {
@@ -29,7 +29,7 @@ public final class SeededNumbers {
         return choices[(int) below(choices.length)];
     }
 
-    /** True in {@code percent} of a hundred cases. */
+    /** True with a probability of {@code percent} percent. */
     public boolean chance(long percent) {
         return percent > 0 && below(100) < percent;
     }

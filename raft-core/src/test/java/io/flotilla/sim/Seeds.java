@@ -9,8 +9,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The seeds of a test. The first that fails is made small, kept in a file, and told with the commands that run it again: with {@code -Dsim.seed=N} the same test
- * runs that seed alone, with {@code -Dsim.scenario=FILE} what that file says.
+ * Runs the seeds of a test. The first that fails is shrunk, saved to a file, and reported with the commands that
+ * reproduce it. With {@code -Dsim.seed=N} the test runs only that seed, and with {@code -Dsim.scenario=FILE} only that
+ * scenario.
  */
 public final class Seeds {
     private static final Path FAILURES = Path.of("target", "sim-failures");
@@ -20,11 +21,11 @@ public final class Seeds {
     private final LongFunction<Scenario> scenarios;
 
     /**
-     * Seeds that were not run yet.
+     * Creates a runner.
      *
      * @param command runs the test that calls this, such as {@code mvn -B verify -Dtest=BankTest}
-     * @param setup what is put into the worlds
-     * @param scenarios what a seed stands for; the same each time
+     * @param setup the state machines and workload
+     * @param scenarios the scenario of a seed; must be deterministic
      */
     public Seeds(String command, Setup setup, LongFunction<Scenario> scenarios) {
         this.command = command;
@@ -32,17 +33,18 @@ public final class Seeds {
         this.scenarios = scenarios;
     }
 
-    /** Whether the command line names one run: then what a test expects of all its seeds together need not hold. */
+    /** Whether the command line selects one run. A test's assertions over all seeds need not hold then. */
     public static boolean oneIsNamed() {
         return System.getProperty("sim.seed") != null || System.getProperty("sim.scenario") != null;
     }
 
     /**
-     * Runs {@code count} seeds from {@code first} on, or what the command line names. Blocks; engines' logs are silent meanwhile.
+     * Runs {@code count} seeds from {@code first} on, or the run that the command line selects. Blocks, with the
+     * engine's log turned off.
      *
-     * @throws AssertionError if one fails; its cause is what was wrong
-     * @throws IOException if the file that the command line names cannot be read
-     * @throws ScenarioFile.BadScenarioException if that file is no scenario
+     * @throws AssertionError if a seed fails; its cause is the failure
+     * @throws IOException if the selected scenario file cannot be read
+     * @throws ScenarioFile.BadScenarioException if that file is malformed
      */
     public Campaign.Result run(long first, long count, int threads)
             throws InterruptedException, IOException, ScenarioFile.BadScenarioException {

@@ -2,54 +2,54 @@ package io.flotilla.sim;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a simulated world is made of, each with the values that it may have. Units are in the names. */
+/** The parameters of a simulated world, each with its range. Units are in the names. */
 public enum Setting {
     HOSTS(1, 9),
     VOTERS(1, 7),
     GROUPS(1, 128),
     /** 0 in memory, 1 in memory with concurrent reads, 2 on disk. */
     MACHINE(0, 2),
-    /** 1: the network keeps what connections promise; 0: messages are lost, doubled and reordered one by one. */
+    /** 1: the network has TCP semantics. 0: individual messages can be lost, duplicated and reordered. */
     TCP(0, 1),
     ELECTION_MS(50, 60_000),
     HEARTBEAT_MS(5, 10_000),
     STEP_WORKERS(1, 4),
     APPLY_WORKERS(1, 4),
     APPLY_WITH_STEP(0, 1),
-    /** 1: callers' futures are completed on an executor of their own. */
+    /** 1: callers' futures are completed on a separate executor. */
     EXECUTOR(0, 1),
     CACHED_BYTES(0, 1 << 20),
     INFLIGHT_MESSAGES(1, 256),
-    /** Proposals of a group, and of all groups of a host, that are not applied. */
+    /** The limits on unapplied proposals, per group and per host. */
     GROUP_LIMIT_KB(1024, 65_536),
     HOST_LIMIT_KB(2048, 262_144),
-    /** 1: whoever starts a host asks when its replicas are ready. */
+    /** 1: after each start of a host, the simulator calls {@code ready} for its replicas. */
     ASKS_READY(0, 1),
-    /** 1: hosts are wiped before their groups are founded. Such groups may never be, so the run ends with the storm. */
+    /** 1: hosts can be wiped during bootstrap. A group may then never form, so the run has no recovery phase. */
     FOUNDING(0, 1),
     CLIENTS(0, 64),
     THINK_US(0, 60_000_000),
-    /** A client asks up to so many things at once. */
+    /** The most concurrent requests of one client. */
     BURST(1, 64),
     KEYS(1, 16),
-    /** Bytes that commands are longer than they need to be; where these are many, a few commands have them. */
+    /** The padding of commands. If it is large, only a few commands get it. */
     PAYLOAD_BYTES(0, 400_000),
     TIMEOUT_MS(10, 60_000),
-    /** Longest time between waking a thread and its turn. */
+    /** The longest delay between waking a thread and running it. */
     CPU_US(0, 100_000),
-    /** Longest time of a write with its flush, when nothing is wrong. */
+    /** The longest time of a write and its fsync, without faults. */
     DISK_US(1, 1_000_000),
-    /** Mean time of a frame on its way, when nothing is wrong. */
+    /** The mean network latency, without faults. */
     NET_US(1, 1_000_000),
-    /** How long a connection bears silence before it counts as broken. */
+    /** How long a connection survives without progress. */
     CONNECTION_TIMEOUT_MS(10, 60_000),
-    /** Clocks run up to so many millionths fast or slow. */
+    /** The largest clock drift, in parts per million. */
     CLOCK_PPM(0, 100_000),
-    /** Machines in memory are saved after so many bytes of log; 0: after as many as by default. */
+    /** The bytes of log after which in-memory state machines take a snapshot; 0 for the default. */
     SNAPSHOT_BYTES(0, 1 << 30),
-    /** 1: members come, go and are replaced. */
+    /** 1: members are added, removed and replaced. */
     CHANGES(0, 1),
-    /** Events of the safety phase. */
+    /** The number of events in the fault-injection phase. */
     EVENTS(1, 1_000_000_000),
     /** 1: most proposals use client sessions, and some are repeated through other hosts. */
     SESSIONS(0, 1),
@@ -58,7 +58,7 @@ public enum Setting {
     /** Witnesses per group. Needs {@link #CHANGES}, and for each witness one voter and one spare host. */
     WITNESSES(0, 2);
 
-    /** What {@link #MACHINE} is for machines on disk. */
+    /** The value of {@link #MACHINE} for on-disk state machines. */
     public static final long ON_DISK = 2;
 
     private static final Setting[] ALL = values();

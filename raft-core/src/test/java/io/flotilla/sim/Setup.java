@@ -13,13 +13,14 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * What is put into a world besides its scenario: whose state machines, what clients do with them, and where a test breaks a rule to see that the checkers notice.
+ * What a world runs besides its scenario: the state machines and the workload. Canary tests also use it to inject bugs
+ * that the checkers must detect.
  *
- * @param machines makes the state machines, by the shape
- * @param workload makes what clients do
- * @param write what really reaches a log's disk of a batch that is saved: itself, but in canaries
- * @param disks makes the disks of logs, each from a seed: the model, or another store over a disk that is simulated
- * @param network what a process really has of its end of the network: itself, but in canaries
+ * @param machines creates the state machines for a shape
+ * @param workload creates the clients' workload
+ * @param write transforms each batch before it reaches the log's disk; the identity, except in canaries
+ * @param disks creates a log's disk from a seed: the in-memory model, or another store over a simulated disk
+ * @param network wraps each process's transport; the identity, except in canaries
  */
 public record Setup(
         Function<Shape, MachineMaker> machines,
@@ -27,10 +28,10 @@ public record Setup(
         UnaryOperator<WriteBatch> write,
         LongFunction<LogDisk> disks,
         UnaryOperator<Transport> network) {
-    /** A map of texts, and everything as it is. */
+    /** A key-value store of strings, with no injected bugs. */
     public static final Setup USUAL = byShape(shape -> MachineMaker.kv(shape.get(Setting.MACHINE)), KvWorkload::new);
 
-    /** The same with the network as it is. */
+    /** Creates a setup with an unmodified network. */
     public Setup(
             Function<Shape, MachineMaker> machines,
             Supplier<Workload> workload,
@@ -39,7 +40,7 @@ public record Setup(
         this(machines, workload, write, disks, UnaryOperator.identity());
     }
 
-    /** State machines and clients of one's own. */
+    /** Creates a setup for custom state machines and a custom workload. */
     public static Setup of(MachineMaker machines, Supplier<Workload> workload) {
         return byShape(shape -> machines, workload);
     }
@@ -48,17 +49,17 @@ public record Setup(
         return new Setup(machines, workload, UnaryOperator.identity(), seed -> new InMemoryDisk());
     }
 
-    /** The same with a disk that writes something else. */
+    /** Returns a copy with another {@code write} transformation. */
     public Setup withWrite(UnaryOperator<WriteBatch> other) {
         return new Setup(machines, workload, other, disks, network);
     }
 
-    /** The same over other log stores. */
+    /** Returns a copy with other log stores. */
     public Setup withDisks(LongFunction<LogDisk> others) {
         return new Setup(machines, workload, write, others, network);
     }
 
-    /** The same with a network that does something else. */
+    /** Returns a copy with another transport wrapper. */
     public Setup withNetwork(UnaryOperator<Transport> other) {
         return new Setup(machines, workload, write, disks, other);
     }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A value for every {@link Setting}: what a world is made of before anything goes wrong. Immutable. */
+/** The configuration of a world: a value for every {@link Setting}. Immutable. */
 public final class Shape {
     /** User code that takes longer has its thread replaced. */
     public static final int STUCK_MS = 3_000;
@@ -19,7 +19,7 @@ public final class Shape {
         this.values = values;
     }
 
-    /** Three hosts, one group, a few clients, a quiet network. */
+    /** Three hosts, one group, a few clients and a reliable network. */
     public static Shape plain() {
         long[] values = new long[Setting.values().length];
         Arrays.fill(values, 0);
@@ -68,9 +68,9 @@ public final class Shape {
     }
 
     /**
-     * The same with another value.
+     * Returns a copy with one setting changed.
      *
-     * @throws IllegalArgumentException if the setting cannot have it
+     * @throws IllegalArgumentException if the value is out of range
      */
     public Shape with(Setting setting, long value) {
         if (value < setting.min() || value > setting.max()) {
@@ -82,7 +82,7 @@ public final class Shape {
         return new Shape(copy);
     }
 
-    /** What the engines of its hosts are told. */
+    /** The engine configuration of its hosts. */
     EngineConfig engine() {
         return new EngineConfig(
                 number(Setting.STEP_WORKERS),
@@ -109,7 +109,7 @@ public final class Shape {
                 && (get(Setting.SNAPSHOT_BYTES) == 0 || is(Setting.WITNESSES));
     }
 
-    /** What a replica is told that is started; {@code founders} null for one that joins. */
+    /** A replica's configuration. {@code founders} are the initial members, or null for a joining replica. */
     GroupConfig group(long group, long replica, @Nullable Map<Long, String> founders) {
         GroupConfig config = new GroupConfig(
                 group, replica, founders, number(Setting.ELECTION_MS), get(Setting.GROUP_LIMIT_KB) << 10);
@@ -120,7 +120,7 @@ public final class Shape {
         return bytes == 0 ? config : config.withSnapshotAfter(config.snapshotAfterEntries(), bytes);
     }
 
-    /** The founders of a group: which host holds which replica. */
+    /** A group's initial members, as replica id to host id. */
     public Map<Long, String> founders(long group) {
         Map<Long, String> founders = new TreeMap<>();
         for (long replica = 1; replica <= get(Setting.VOTERS); replica++) {

@@ -12,11 +12,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the agents of one life of a host in the simulation's thread. A turn comes some time after its agent was woken: the time that a
- * thread needs to wake, that a disk needs to sync, that user code needs. Nobody is polled.
+ * Runs the agents of one process on the simulation's thread. An agent runs some time after it is woken, which models
+ * thread wake-up, fsync and user code. Agents are never polled.
  */
 final class SimAgents implements AgentRunner, InternalLimits.Source {
-    /** Turns without work and without time passing before an agent counts as spinning. */
+    /** Iterations without work or elapsed time before an agent counts as spinning. */
     private static final int MAX_SPINS = 100;
 
     private static final long LATE_NS = 100_000_000;
@@ -28,7 +28,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     private long lateNs = -1;
     private List<String> hanging = List.of();
 
-    /** Turns of agents that hang, which would have come. */
+    /** The postponed iterations of hung agents. */
     private final List<Turn> held = new ArrayList<>();
 
     private final InternalLimits limits;
@@ -57,7 +57,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         return started;
     }
 
-    /** Called between events, never in one: everything goes on meanwhile, on all hosts. */
+    /** Runs the whole simulation while it waits. Call it between events, never within one. */
     @Override
     public boolean await(CompletableFuture<?> future, long timeoutMs) {
         long untilNs = world.nowNs() + timeoutMs * 1_000_000;
@@ -70,7 +70,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         return future.isDone();
     }
 
-    /** For how long the log writer has owed an answer; 0 when it owes none. */
+    /** How long the log writer has had unfinished work; 0 if it has none. */
     long storeOwesNs() {
         long owed = 0;
         for (SimAgent agent : agents) {
@@ -81,29 +81,29 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         return owed;
     }
 
-    /** When the log writer last answered what it had owed for long; negative if it never did. */
+    /** When the log writer last ran after a long delay; negative if it never did. */
     long storeWasLateNs() {
         return lateNs;
     }
 
-    /** True if every agent was stopped in order. */
+    /** Whether every agent was stopped. */
     boolean isEnded() {
         return agents.stream().allMatch(agent -> agent.stopped);
     }
 
-    /** Nothing runs any more. */
+    /** Stops running all agents. */
     void crash() {
         dead = true;
     }
 
-    /** From now on agents of these roles take no turn, as if a call that they make did not return; none to let all run. */
+    /** Hangs the agents of these roles, as if a call did not return. Pass none to resume all. */
     void hang(String... roleNames) {
         hanging = List.of(roleNames);
         held.forEach(turn -> world.at(world.nowNs(), turn));
         held.clear();
     }
 
-    /** Lets the log writer finish what it has, although nobody will hear of it. */
+    /** Lets the log writer finish its pending writes, although their completion is never reported. */
     void finishWrites() {
         for (SimAgent agent : agents) {
             if (agent.pace == Pace.DISK && agent.woken) {
@@ -112,7 +112,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         }
     }
 
-    /** What an agent's turns wait for. */
+    /** The resource that delays an agent's iterations. */
     private enum Pace {
         CPU,
         DISK;
@@ -128,12 +128,15 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         private final FailureListener onFailure;
         private final Pace pace;
         private boolean woken;
-        /** Somebody has woken it since its last turn: it has something to do. After a turn with work it looks again by itself. */
+        /**
+         * Whether it was woken since its last iteration, and so has work. After an iteration with work, it runs again
+         * by itself.
+         */
         private boolean isOwing;
 
         private long owingSinceNs;
         private boolean stopped;
-        /** In the middle of a turn: user code takes its time, and everything goes on meanwhile. */
+        /** Whether an iteration is in progress. Other events run while its user code takes time. */
         private boolean running;
 
         private @Nullable Turn next;
@@ -178,7 +181,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
             int work;
             try {
                 work = agent.doWork();
-            } catch (Throwable e) { // as the threads of a process do
+            } catch (Throwable e) { // like a real agent thread
                 stopped = true;
                 onFailure.onFailure(agent, e);
                 if (world.isJudged()) {
@@ -226,7 +229,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         }
     }
 
-    /** One turn of one agent, unless another has taken its place. */
+    /** One scheduled iteration of an agent. It is skipped if a newer one has replaced it. */
     private final class Turn extends SimEvent {
         private final SimAgent agent;
         private final boolean timer;
@@ -242,7 +245,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
                 return;
             }
             if (agent.running) {
-                agent.next = null; // missed: it looks again when that turn is over
+                agent.next = null; // the agent runs again when its current iteration ends
                 return;
             }
             if (hanging.contains(agent.agent.roleName())) {

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What the simulation's threads do not let pass: an agent that dies, and one that runs for nothing. */
+/** The simulator detects an agent that dies or spins. */
 class SimAgentsTest {
     private static final long LONG_NS = 1_000_000_000L;
 
@@ -18,7 +18,7 @@ class SimAgentsTest {
     private final SimHost host = world.host(1);
     private int turns;
 
-    /** An agent with a time of its own. */
+    /** An agent with its own deadline. */
     private abstract class Counting implements EngineAgent {
         @Override
         public int doWork() {
@@ -42,7 +42,7 @@ class SimAgentsTest {
     private void start(EngineAgent agent) {
         new SimAgents(world, host).start(agent, (dead, cause) -> turns = -1);
         for (int i = 0; i < 1_000 && world.step(); i++) {
-            // until nothing happens by itself
+            // until no event is left
         }
     }
 
@@ -102,7 +102,7 @@ class SimAgentsTest {
         assertThat(turns).as("the host was told").isEqualTo(-1);
     }
 
-    /** Its own turn is not begun again meanwhile, what it was woken for is not forgotten, and nobody can end it. */
+    /** The agent is not re-entered, does not lose a wake-up, and cannot be stopped during its iteration. */
     @Test
     void everythingGoesOnWhileAnAgentTakesItsTime() {
         List<String> seen = new ArrayList<>();

@@ -1,10 +1,10 @@
 package io.flotilla.sim;
 
-/** Something that happens at a time. Two at the same time happen in the order in which they were made. */
+/** A scheduled event. Events at the same time run in the order in which they were scheduled. */
 public abstract class SimEvent {
     long atNs;
     long sequence;
 
-    /** Does it; the world's clock stands at its time. */
+    /** Runs the event. The world's clock is at the event's time. */
     protected abstract void happen();
 }

@@ -5,8 +5,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Callers' own executor of one life of a host: what it is given runs a while later, in order, and at times it refuses, as a pool whose queue is full, or which
- * gets no thread.
+ * The completion executor of one process. It runs tasks in order after a delay, and sometimes rejects one, like a pool
+ * with a full queue or no threads.
  */
 final class SimExecutor implements Executor {
     private static final long REFUSED_PERCENT = 3;
@@ -40,7 +40,7 @@ final class SimExecutor implements Executor {
         });
     }
 
-    /** Runs what waits. */
+    /** Runs the queued tasks. */
     void finish() {
         for (Runnable next = waiting.poll(); next != null; next = waiting.poll()) {
             next.run();

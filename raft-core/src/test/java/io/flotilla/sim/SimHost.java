@@ -20,11 +20,11 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One machine of the world: a process that comes and goes, and disks that stay. */
+/** A simulated machine: a process that can crash and restart, and disks that outlive it. */
 public final class SimHost {
     private static final long FULL = Long.MAX_VALUE;
 
-    /** Before a start that a failing disk prevented is tried again. */
+    /** The delay before retrying a start that a disk fault prevented. */
     private static final long RETRY_NS = 100_000_000;
 
     private final World world;
@@ -35,16 +35,16 @@ public final class SimHost {
     private final SimStore.Disk disk;
     private final Operator operator;
 
-    /** What somebody asked its process for, beside the clients: when that is closed in order, all of it has ended. */
+    /** Requests to its process other than the clients'. All must be complete after a graceful close. */
     private final List<CompletableFuture<?>> owed = new ArrayList<>();
 
-    /** Groups that somebody asked it to hand over. */
+    /** Groups for which it was asked to transfer leadership. */
     private final Set<Long> transfers = new TreeSet<>();
-    /** Groups that somebody asked it to give other members. */
+    /** Groups for which it was asked to change the membership. */
     private final Set<Long> changes = new TreeSet<>();
 
     private @Nullable NodeHost node;
-    /** The one that is being closed. */
+    /** The process that is being closed. */
     private @Nullable NodeHost closed;
 
     private @Nullable SimAgents agents;
@@ -58,7 +58,7 @@ public final class SimHost {
     /** When its disks last had space again; {@link #FULL} while they have none. */
     private long fullUntilNs;
 
-    /** By host: when the newest frame of it came. */
+    /** When the last frame arrived from each host. */
     private final long[] heardNs;
 
     private long slowUntilNs;
@@ -109,7 +109,7 @@ public final class SimHost {
         return node != null;
     }
 
-    /** Counts its processes. */
+    /** The number of process starts so far. */
     public long life() {
         return life;
     }
@@ -119,7 +119,7 @@ public final class SimHost {
         return disk;
     }
 
-    /** Its clock stands elsewhere from now on, which no clock may do. */
+    /** Makes its clock jump, which a real monotonic clock must not do. */
     public void jumpClock(long ns) {
         clock.jump(ns);
     }
@@ -132,7 +132,7 @@ public final class SimHost {
         return pausedUntilNs;
     }
 
-    /** A frame of another host came. */
+    /** Records a frame from another host. */
     void heard(SimHost from) {
         heardNs[from.index] = world.nowNs();
     }
@@ -142,38 +142,38 @@ public final class SimHost {
         return heardNs[from.index];
     }
 
-    /** When it was last started, or the newest time ended, or will, in which its threads or its log waited for what they need. */
+    /** The latest of its last start and the end of any pause, slowdown or full disk. May be in the future. */
     public long undisturbedSinceNs() {
         return Math.max(Math.max(startedNs, fullUntilNs), freeSinceNs());
     }
 
-    /** When the newest time ended, or will, in which its threads were paused or slow. */
+    /** When its last pause or slowdown ended, or will end. */
     public long freeSinceNs() {
         return Math.max(lastPauseNs, slowUntilNs);
     }
 
-    /** For how long its log writer has owed an answer; 0 when it owes none. */
+    /** How long its log writer has had unfinished work; 0 if it has none. */
     public long storeOwesNs() {
         SimAgents running = agents;
         return running == null ? 0 : running.storeOwesNs();
     }
 
-    /** True once one of its disks has lost everything and nothing can take its place: nobody may rely on it again. */
+    /** Whether it has lost data that no membership change will replace, so that it no longer counts toward quorums. */
     public boolean isWiped() {
         return wiped;
     }
 
-    /** True if something was done to it, in this life or an earlier one, for which a replica may be quarantined. */
+    /** Whether any of its processes had a fault that justifies a quarantine. */
     public boolean isDamaged() {
         return damaged;
     }
 
-    /** True if something was done to this process that may take it, or replicas of it, out until it is started again. */
+    /** Whether the current process had a fault that may disable it, or its replicas, until a restart. */
     public boolean isExcused() {
         return excused;
     }
 
-    /** From now on it may say that it takes no part, until its process is started again after a while. */
+    /** Allows this process to be disabled, and restarts it after {@code restartNs}. */
     void excuse(long restartNs) {
         excused = true;
         damaged = true;
@@ -192,8 +192,8 @@ public final class SimHost {
     }
 
     /**
-     * What its process was asked for ends within a time, unless the process does, or lacks what it needs. When its log store has failed, or does meanwhile, what cannot be done any more
-     * is said as soon.
+     * Checks that a request completes within {@code withinNs}, unless the process ends or is disturbed. If the log
+     * store fails, the request must fail within that time of the failure.
      */
     public void mustEnd(CompletableFuture<?> future, long withinNs, String what) {
         owed.add(future);
@@ -217,41 +217,44 @@ public final class SimHost {
         });
     }
 
-    /** @param what follows its name */
+    /** @param what the message, after the host's name */
     private void expect(boolean holds, Invariant invariant, String what) {
         world.expect(holds, invariant, this + " " + what);
     }
 
-    /** True if, since then, something was in the way of its threads, or is now in the way of its log. */
+    /** Whether it was restarted or disturbed since then, or its log store is now busy or failed. */
     public boolean isDisturbed(long sinceNs) {
         return undisturbedSinceNs() > sinceNs || storeOwesNs() > 0 || disk.failedNs() > 0;
     }
 
-    /** Nothing that was still to go wrong on it does. */
+    /** Ends its disk faults, and cancels all pending faults. */
     public void calm() {
         setFull(false);
         disk.calm();
         machines.calm();
     }
 
-    /** While true, its log saves only what makes space, and its machines cannot sync. */
+    /** While the disk is full, the log accepts only writes that free space, and state machines cannot sync. */
     public void setFull(boolean full) {
         fullUntilNs = full ? FULL : Math.min(fullUntilNs, world.nowNs());
         disk.setFull(full);
     }
 
-    /** Frames that its process has thrown away. */
+    /** Inbound frames that its process has dropped. */
     long droppedFrames() {
         NodeHost running = node;
         return running == null ? 0 : running.info().counters().getOrDefault("frames_dropped_inbound", 0L);
     }
 
-    /** As {@link #handOver}. @return true if it was asked */
+    /** As {@link #handOver}. Returns true if the request was made. */
     public boolean transfer(long group, long target, long timeoutNs) {
         return handOver(group, target, timeoutNs) != null;
     }
 
-    /** Asks its process to hand over a group to a replica, which must end in time. @return null if it has none, or no replica of the group */
+    /**
+     * Requests a leadership transfer, which must complete in time. Returns null if it has no process or no replica of
+     * the group.
+     */
     @Nullable
     public CompletableFuture<?> handOver(long group, long target, long timeoutNs) {
         NodeHost running = node;
@@ -264,7 +267,7 @@ public final class SimHost {
         return transfer;
     }
 
-    /** Asks its process for other members of a group, which must end in time. @return null if it has no replica of the group */
+    /** Requests a membership change, which must complete in time. Returns null if it runs no replica of the group. */
     @Nullable
     public CompletableFuture<Membership> reconfigure(long group, Map<String, MemberSpec> members, long timeoutNs) {
         NodeHost running = node;
@@ -275,7 +278,7 @@ public final class SimHost {
         return mustEnd(group, running.reconfigure(group, members, Duration.ofNanos(timeoutNs)), timeoutNs);
     }
 
-    /** Asks its process to add another host to the members of a group, or to remove it. @return true if it was asked, and can */
+    /** Requests that another host be added to or removed from a group. Returns true if the request was accepted. */
     public boolean changeMember(long group, SimHost other, boolean add, long timeoutNs) {
         NodeHost running = node;
         if (running == null || !runs(group)) {
@@ -289,7 +292,7 @@ public final class SimHost {
                     : running.removeMember(group, other.name, timeout);
             var unused = mustEnd(group, change, timeoutNs);
         } catch (FlotillaException.InvalidRequest e) {
-            return false; // it is no member
+            return false; // the host is not a member
         }
         return true;
     }
@@ -304,12 +307,12 @@ public final class SimHost {
         return changes.contains(group);
     }
 
-    /** True if it was ever asked to hand over that group. */
+    /** Whether it was ever asked to transfer that group's leadership. */
     public boolean wasAskedToTransfer(long group) {
         return transfers.contains(group);
     }
 
-    /** What its state machines have, and what is to happen to them. */
+    /** The disks and pending faults of its state machines. */
     public HostMachines machines() {
         return machines;
     }
@@ -318,7 +321,7 @@ public final class SimHost {
         return operator;
     }
 
-    /** Starts its process, with all its replicas; nothing if it runs. */
+    /** Starts its process with all its replicas. Does nothing if it is running. */
     public void start() {
         if (node != null || closing || opening) {
             return;
@@ -336,7 +339,7 @@ public final class SimHost {
         SimAgents runner = new SimAgents(world, this);
         Endpoint ours = new Endpoint(world, this);
         NodeHost opened;
-        opening = true; // an opening that fails waits for its threads, and everything goes on meanwhile
+        opening = true; // a failing open waits for its threads, and other events run meanwhile
         try {
             opened = open(runner, ours);
         } catch (FlotillaException.BadDirectory e) {
@@ -355,7 +358,7 @@ public final class SimHost {
         operator.onStart(opened);
     }
 
-    /** Its process says why it cannot be opened: there must be a reason, and nothing of it may be left. It is tried again. */
+    /** Checks that a failed open had a cause and left no threads behind, and schedules a retry. */
     void onNotOpened(SimAgents runner, FlotillaException.BadDirectory why) {
         expect(runner.isEnded(), Invariant.STAYS_UP, "leaves threads behind an opening that failed");
         expect(excused || disk.hasFlippedRecord(), Invariant.STAYS_UP, "does not start: " + why.getMessage());
@@ -384,22 +387,28 @@ public final class SimHost {
         return NodeHost.open(config.build());
     }
 
-    /** Starts this host's replica of a group, if it has one or may get one, and it does not run. @return true if it runs now */
+    /**
+     * Starts this host's replica of a group, if it has or may get one that is not running. Returns true if it was
+     * started.
+     */
     public boolean startReplica(long group) {
         return replicas.start(group);
     }
 
-    /** After what was done with a replica, nothing runs user code for it any more: its machine was closed, if it was ever made. */
+    /** Checks that the replica's state machine is closed, if it was ever created. {@code done} names the cause. */
     public void mustBeClosed(long group, String done) {
         replicas.mustBeClosed(group, done);
     }
 
-    /** Tries to start this host's replica of a group, which it has held and which does not run, with founders that are others, and as another of the group's. It must be refused. */
+    /**
+     * Tries to restart a stopped replica with other initial members, and with another replica id. Both must be
+     * refused.
+     */
     public void startWrongly(long group) {
         replicas.startWrongly(group);
     }
 
-    /** Tries to start what contradicts the record: nothing may come of it. */
+    /** Checks that a configuration that contradicts the stored record is refused. */
     void mustRefuse(NodeHost running, GroupConfig wrong) {
         replicas.mustRefuse(running, wrong);
     }
@@ -409,7 +418,7 @@ public final class SimHost {
         return replicas.runs(group);
     }
 
-    /** True if its machine of a group, whoever made it, is durable by itself. */
+    /** Whether its state machine of a group is of the on-disk kind. */
     public boolean hasMachineOnDisk(long group) {
         return replicas.machine(group).kind() == StateMachineKind.ON_DISK;
     }
@@ -429,7 +438,7 @@ public final class SimHost {
         return replicas.groups();
     }
 
-    /** Its machine loses power in the middle of what it does. What was not flushed is lost, or, by chance, was flushed and never reported. */
+    /** Simulates a power failure. Unsynced writes are lost, or at random were synced but never reported. */
     public void crash() {
         if (end()) {
             machines.crash(world.numbers());
@@ -438,8 +447,8 @@ public final class SimHost {
     }
 
     /**
-     * Its process is killed in the middle of what it does. What its machines wrote is in the cache, and lost only with the power. A log store flushes before it is believed:
-     * of its last save all is there or nothing, as after a crash.
+     * Kills the process. Its state machines' unsynced writes stay in the page cache until a power failure. The log
+     * store syncs on open, so its last batch is all there or all lost, as after a crash.
      */
     public void kill() {
         if (end()) {
@@ -448,8 +457,8 @@ public final class SimHost {
     }
 
     /**
-     * Its process is closed in order: whoever asked it something is answered. What its machines wrote is in the cache. Called between events, or while a machine takes its time, never in
-     * another event.
+     * Closes the process gracefully, which must complete all requests. Its state machines' unsynced writes stay in the
+     * page cache. Call it between events or from a slow state machine call, never within another event.
      */
     public void close() {
         NodeHost last = node;
@@ -511,7 +520,7 @@ public final class SimHost {
         return true;
     }
 
-    /** Nothing of a process runs any more, and what was wrong with it alone is over. */
+    /** Cleans up after a process, and ends the faults that affected only it. */
     private void leave(SimAgents last) {
         last.crash();
         owed.clear();
@@ -521,7 +530,7 @@ public final class SimHost {
         disk.crash();
     }
 
-    /** Everything on its disks is gone, the process with it; or all but what its state machines have. */
+    /** Crashes the host and wipes its disks, optionally except those of its state machines. */
     public void wipe(boolean keepMachines) {
         crash();
         wiped = !world.shape().changesMembers();
@@ -535,7 +544,10 @@ public final class SimHost {
         groups().forEach(group -> world.facts().onWipe(group, replicaOf(group)));
     }
 
-    /** Its disks go back to when a copy was made, the process with it, and what its state machines had on them is gone. Nobody may rely on it again. */
+    /**
+     * Crashes the host, restores its disks from a copy, and deletes its state machines' data. It no longer counts
+     * toward quorums.
+     */
     public void rollBack(SimStore.Copy copy) {
         crash();
         wiped = true;
@@ -548,8 +560,8 @@ public final class SimHost {
     }
 
     /**
-     * What its state machine of a group had on disk is gone but for the oldest so many of a hundred records, and the process with it. Its log is whole, and may have forgotten what the
-     * machine asks for again.
+     * Crashes the host, and truncates a state machine's disk to the oldest {@code keptPercent} percent of its records.
+     * The log is intact, but may have compacted the lost entries.
      */
     public void loseMachine(long group, long keptPercent) {
         crash();
@@ -559,19 +571,19 @@ public final class SimHost {
         disk.snapshots().lose(group + "-");
     }
 
-    /** Nothing of its process runs for a while; clocks go on. */
+    /** Pauses its process. Clocks keep running. */
     public void pause(long ns) {
         pausedUntilNs = Math.max(pausedUntilNs, world.nowNs() + ns);
         lastPauseNs = pausedUntilNs;
     }
 
-    /** Its threads take so many times as long for a while. */
+    /** Slows its threads by {@code factor} for {@code ns}. */
     public void slow(long factor, long ns) {
         slowFactor = factor;
         slowUntilNs = world.nowNs() + ns;
     }
 
-    /** Its clock runs at another rate from now on. */
+    /** Sets its clock's drift in parts per million. */
     public void setClockRate(long ppm) {
         clock.setRate(ppm);
     }

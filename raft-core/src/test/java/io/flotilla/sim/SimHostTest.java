@@ -22,7 +22,10 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a host of the simulation expects of its process: to start when it can and only then, to refuse what contradicts its record, and to end what it is asked for. */
+/**
+ * The checks of a simulated host: its process starts exactly when it should, refuses a configuration that contradicts
+ * its record, and completes its requests.
+ */
 class SimHostTest {
     private static final long MS = 1_000_000;
     private static final Shape ALONE = Shape.plain().with(Setting.HOSTS, 1).with(Setting.VOTERS, 1);
@@ -43,7 +46,7 @@ class SimHostTest {
         return Objects.requireNonNull(host.node());
     }
 
-    /** A world of one host that was started and has had the time to write down who it is. */
+    /** A world with one running host that has persisted its identity. */
     private static World running(Setup setup) {
         World world = new World(new Scenario(1, ALONE, List.of()), setup);
         host(world).start();
@@ -74,7 +77,7 @@ class SimHostTest {
         assertViolation(forgetful::start, Invariant.STAYS_UP, "h1 does not start: ");
     }
 
-    /** Of every record one byte is written, which means nothing; but for those that the simulated disk reads itself. */
+    /** Replaces every record with one garbage byte, except those that the simulated disk reads itself. */
     private static WriteBatch damageRecords(WriteBatch batch) {
         WriteBatch changed = new WriteBatch();
         changed.addAll(batch);
@@ -112,7 +115,7 @@ class SimHostTest {
         }
     }
 
-    /** The damage is seen by another reader of the disk, and not by the process: as if it had looked away. */
+    /** Another reader of the disk gets the damaged record, so the process appears to have ignored the damage. */
     @Test
     void aStartOnADamagedRecordIsNoticed() throws Exception {
         SimHost host = host(running(Setup.USUAL));

@@ -31,10 +31,10 @@ import java.util.function.UnaryOperator;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The log store, the model or another, as a host of the simulation sees it: counted, watched, and made to fail. */
+/** Wraps a simulated host's log store, to count and observe its operations and inject failures. */
 public final class SimStore implements LogDb {
     private static final long SEEDS_APART = 1_000_003;
-    /** Keys of the notes that say which store another host came with. */
+    /** The key prefix of the records of peers' store incarnations. */
     private static final String PINS = "pin/";
 
     private static final String SEEN = "seen/";
@@ -44,10 +44,10 @@ public final class SimStore implements LogDb {
 
     private final Disk disk;
     private final LogDb store;
-    /** Its records as this life reads them, if that is not as they are. */
+    /** The damaged records that this process reads; null if they are intact. */
     private @Nullable SortedMap<String, byte[]> opened;
 
-    /** What this life sees of its logs. */
+    /** The logs that this process sees. */
     private List<RecoveredLog> logs;
 
     private SimStore(Disk disk, LogDb store) {
@@ -56,10 +56,10 @@ public final class SimStore implements LogDb {
         this.logs = store.recovered();
     }
 
-    /** What a copy of a disk holds, and how far the store had come. Made by {@link Disk#copy}. */
+    /** A copy of a disk, with the store's position. Created by {@link Disk#copy}. */
     public record Copy(LogDisk log, SnapshotDisk snapshots, Map<String, Long> met, StorePoint point) {}
 
-    /** The disk under a host's log, over all its lives. */
+    /** The disk under a host's log, which outlives its processes. */
     public static final class Disk {
         private final World world;
         private final SimHost host;
@@ -75,15 +75,15 @@ public final class SimStore implements LogDb {
         private int flips;
         private boolean flipsRecord;
         private boolean flippedRecord;
-        /** The group whose log the next life, or this one, does not see; 0 for none. */
+        /** The group whose log is hidden from the next or current process; 0 for none. */
         private long hiddenGroup;
 
         private boolean hidesLog;
-        /** By host: the store that is noted as met. */
+        /** The persisted store incarnation of each peer. */
         private final Map<String, Long> met = new TreeMap<>();
-        /** By host: how far its store was seen to come, as noted. */
+        /** The persisted store position of each peer. */
         private final Map<String, StorePoint> seen = new TreeMap<>();
-        /** How far this one has come, as noted. */
+        /** The persisted position of this store. */
         private StorePoint point = StorePoint.NONE;
 
         private long mendNs;
@@ -97,7 +97,7 @@ public final class SimStore implements LogDb {
             this.image = newImage();
         }
 
-        /** What is left to chance in it has a seed of its own. */
+        /** Creates a disk image with its own seed. */
         private LogDisk newImage() {
             return disks.apply(world.scenario().seed() * SEEDS_APART + wipes * Setting.HOSTS.max() + host.index());
         }
@@ -130,12 +130,12 @@ public final class SimStore implements LogDb {
             image = newImage();
         }
 
-        /** What is durable now, logs and snapshots; what state machines have on disks of their own is not in it. */
+        /** Copies the durable logs and snapshots. The state machines' own disks are not included. */
         public Copy copy() {
             return new Copy(image.copy(), snapshots.copy(), new TreeMap<>(met), point);
         }
 
-        /** The disk goes back to when the copy was made, as often as one likes. No process uses it, and nobody may rely on what is forgotten. */
+        /** Restores a copy, which can be reused. No process may be using the disk. */
         public void rollBack(Copy copy) {
             image = copy.log.copy();
             snapshots.restore(copy.snapshots);
@@ -144,7 +144,7 @@ public final class SimStore implements LogDb {
             point = copy.point;
         }
 
-        /** True if it is on this disk that the store of another host was seen beyond a copy. */
+        /** Whether this disk records a position of the other host's store that is beyond {@code copy}. */
         boolean hasSeenBeyond(SimHost other, Copy copy) {
             StorePoint noted = seen.getOrDefault(other.toString(), StorePoint.NONE);
             return noted.store() == copy.point.store() && noted.commits() > copy.point.commits();
@@ -155,18 +155,18 @@ public final class SimStore implements LogDb {
             return snapshots;
         }
 
-        /** Everything takes until then, at least. */
+        /** Delays all operations until at least that time. */
         public void stall(long untilNs) {
             stalledUntilNs = Math.max(stalledUntilNs, untilNs);
         }
 
-        /** Nothing that is under way ends before that, unless the process does. */
+        /** Hangs all operations until that time, or until the process ends. */
         public void hang(long untilNs) {
             hangsUntilNs = Math.max(hangsUntilNs, untilNs);
             stall(untilNs);
         }
 
-        /** How long ago the store of this life failed; negative if it did not. */
+        /** How long ago this process's store failed; negative if it has not. */
         public long failedNs() {
             return world.nowNs() - failedAtNs;
         }
@@ -179,7 +179,7 @@ public final class SimStore implements LogDb {
             return Math.max(0, stalledUntilNs - world.nowNs());
         }
 
-        /** Nothing is wrong with it any more. */
+        /** Ends stalls, and cancels all pending faults. */
         void calm() {
             stalledUntilNs = 0;
             hangsUntilNs = 0;
@@ -190,7 +190,7 @@ public final class SimStore implements LogDb {
             calms++;
         }
 
-        /** Counts the times from which on nothing may go wrong with it that was begun before. */
+        /** The number of times that faults were cancelled. A delayed fault must not fire if this has changed. */
         public int calms() {
             return calms;
         }
@@ -201,18 +201,21 @@ public final class SimStore implements LogDb {
             snapshots.setFull(full);
         }
 
-        /** The next save fails, and its pages are lost, or are there after all; so long after it the process is started again. */
+        /**
+         * Makes the next save fail, with its data lost or written as {@code how} says. The process restarts {@code
+         * restartNs} later.
+         */
         public void failNextSave(FailedSave how, long restartNs) {
             failNext = how;
             mendNs = restartNs;
         }
 
-        /** When it is opened next, one bit of one of its records is turned on its way. */
+        /** Flips one bit of a metadata record when the store is next opened. */
         public void flipRecord() {
             flipsRecord = true;
         }
 
-        /** True if one bit of what this life has read of its records was turned. */
+        /** Whether this process has read a record with a flipped bit. */
         boolean hasFlippedRecord() {
             return flippedRecord;
         }
@@ -229,12 +232,14 @@ public final class SimStore implements LogDb {
             return flipped;
         }
 
-        /** True if it is on this disk which store that host came with when it was met. */
+        /** Whether that host's store incarnation is persisted on this disk. */
         boolean hasMet(SimHost other) {
             return met.containsKey(other.toString());
         }
 
-        /** False if a handshake of that host names another store than the one that was met, and does not say that its replicas join anew. */
+        /**
+         * False if that host's handshake has another store than the persisted one, and lacks {@link Handshake#JOINS}.
+         */
         boolean mayMeet(SimHost other, DirectBuffer handshake) {
             try {
                 Handshake said = HandshakeCodec.decode(handshake, 0, handshake.capacity());
@@ -262,13 +267,13 @@ public final class SimStore implements LogDb {
             world.facts().onSaved(host, batch);
         }
 
-        /** When it is opened next, it has no log of that group; so long after it the process is started again. */
+        /** Hides a group's log at the next open. The process restarts {@code restartNs} later. */
         public void hideLog(long group, long restartNs) {
             hiddenGroup = group;
             mendNs = restartNs;
         }
 
-        /** True if this life does not see the log of a group that is there. */
+        /** Whether a group's log is hidden from this process. */
         public boolean hidesLog(long group) {
             return hidesLog && hiddenGroup == group;
         }
@@ -286,7 +291,7 @@ public final class SimStore implements LogDb {
             return seen;
         }
 
-        /** In each of the next reads one bit is turned on its way; so long after it the process is started again. */
+        /** Flips one bit in each of the next {@code count} reads. The process restarts {@code restartNs} later. */
         public void flipReads(int count, long restartNs) {
             flips = count;
             mendNs = restartNs;
@@ -317,7 +322,7 @@ public final class SimStore implements LogDb {
     public void save(WriteBatch batch) throws LogDbException {
         disk.world.count(World.DISK, disk.host.number());
         WriteBatch written = disk.write.apply(batch);
-        FailedSave failure = written.isEmpty() ? null : disk.failNext; // nothing to save cannot fail
+        FailedSave failure = written.isEmpty() ? null : disk.failNext; // an empty batch cannot fail
         if (failure != null) {
             disk.failNext = null;
             disk.image.failNextSave(failure);
@@ -325,7 +330,7 @@ public final class SimStore implements LogDb {
         try {
             store.save(written);
         } catch (StoreFullException e) {
-            disk.failNext = failure; // it did not come so far
+            disk.failNext = failure; // keeps the failure for the next save
             disk.image.failNextSave(null);
             throw e;
         } catch (LogDbException e) {
@@ -356,7 +361,7 @@ public final class SimStore implements LogDb {
         return blocks;
     }
 
-    /** What a store does with a bad block: it says so, and gives nothing of it out. */
+    /** Acts like a store that reads a corrupt block: it throws, and returns none of the data. */
     private void readFlipped(ReplicaKey key, EntryBlock block) throws LogDbException {
         byte[] bytes = Arrays.copyOfRange(block.bytes(), block.offset(), block.offset() + block.length());
         bytes[(int) disk.world.numbers().below(bytes.length)] ^= 1;

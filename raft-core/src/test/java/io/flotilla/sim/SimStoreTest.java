@@ -22,7 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What checkers take for durable is what a disk has: not what a store was asked to save. */
+/** The checkers treat as durable only what is on the disk, not what the store was asked to save. */
 class SimStoreTest {
     private static final ReplicaKey KEY = new ReplicaKey(1, 1);
     private static final long UID = 77;

@@ -5,24 +5,24 @@ import io.flotilla.sim.work.Clients;
 import io.flotilla.sim.work.Workload;
 import java.util.List;
 
-/** Runs a scenario from beginning to end: a storm in which anything goes and nothing may break, then peace in which things must work. */
+/** Runs a scenario: a fault-injection phase that checks safety, then a recovery phase that checks liveness. */
 public final class Simulation {
     private static final long STARTS_WITHIN_NS = 5_000_000;
-    /** A storm in which nothing happens for so long is over. */
+    /** The fault-injection phase ends early after this long without an event. */
     private static final long LULL_NS = 600_000_000_000L;
 
     private Simulation() {}
 
     /**
-     * Runs it.
+     * Runs the scenario with the default setup.
      *
-     * @throws Violation if something that must hold does not
+     * @throws Violation if an invariant is violated
      */
     public static RunReport run(Scenario scenario) {
         return run(scenario, Setup.USUAL);
     }
 
-    /** As {@link #run(Scenario)}, with what a test puts in. */
+    /** As {@link #run(Scenario)}, with a custom setup. */
     public static RunReport run(Scenario scenario, Setup setup) {
         World world = new World(scenario, setup);
         Workload workload = setup.workload().get();

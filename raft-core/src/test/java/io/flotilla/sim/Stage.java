@@ -26,13 +26,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts {@code h1}, {@code h2} … in a world in which nothing goes wrong by itself, and which a test directs: it starts them with the state machines that it wants, says what
- * happens to them and to the ways between them, lets time pass, and judges what comes of it. Times are virtual, in milliseconds.
+ * A simulated cluster of hosts {@code h1}, {@code h2} … for scripted tests. Nothing fails by itself: the test starts
+ * hosts with its own state machines, injects faults, lets time pass and checks the results. Times are virtual, in
+ * milliseconds.
  */
 public final class Stage {
     private static final long MS = 1_000_000;
 
-    /** One life of a host. */
+    /** A running process. */
     private record Life(NodeHost node, SimAgents agents, Endpoint endpoint) {}
 
     private final World world;
@@ -40,9 +41,9 @@ public final class Stage {
     private final InternalLimits limits;
     private final Set<String> withoutSupport = new TreeSet<>();
     private final TreeMap<String, String> addresses = new TreeMap<>();
-    /** By host: what its configuration has in place of {@link #addresses}. */
+    /** Per-host overrides of {@link #addresses} in the configuration. */
     private final TreeMap<String, Map<String, String>> told = new TreeMap<>();
-    /** By host: where it listens if that is not in {@link #addresses}. */
+    /** Per-host listen addresses that differ from {@link #addresses}. */
     private final TreeMap<String, String> places = new TreeMap<>();
 
     private final TreeMap<String, InMemoryDisk> disks = new TreeMap<>();
@@ -120,7 +121,7 @@ public final class Stage {
         return node;
     }
 
-    /** The end of the network of a host that runs no engine: the test speaks for it. */
+    /** The transport of a host without an engine, for the test to send and receive as that host. */
     public Transport endOf(String hostId) {
         return new Endpoint(world, hostOf(hostId));
     }
@@ -135,7 +136,7 @@ public final class Stage {
         snapshotLimits = limits;
     }
 
-    /** Told what changes on the hosts that are started from now on. */
+    /** Sets the listener of the hosts that are started from now on. */
     public void setListener(@Nullable HostListener told) {
         listener = told;
     }
@@ -164,7 +165,7 @@ public final class Stage {
         return world;
     }
 
-    /** What a host keeps its snapshots on. */
+    /** A host's snapshot disk. */
     public SnapshotDisk snapshots(String hostId) {
         return present(snapshots, hostId);
     }
@@ -181,7 +182,7 @@ public final class Stage {
         return hosts;
     }
 
-    /** A host stops in the middle of whatever it does; what its disk did not sync is lost. */
+    /** Crashes a host. Its unsynced writes are lost. */
     public void crash(String hostId) {
         Life life = lives.remove(hostId);
         if (life != null) {
@@ -192,12 +193,12 @@ public final class Stage {
         snapshots(hostId).crash();
     }
 
-    /** From now on agents of these roles take no turn on a host, as if a call that they make did not return; none to let all run. */
+    /** Hangs a host's agents of these roles, as if a call did not return. Pass none to resume all. */
     public void hang(String hostId, String... roleNames) {
         present(lives, hostId).agents.hang(roleNames);
     }
 
-    /** The writes and reads of a host's store do not return from now on, or do so again. */
+    /** Hangs or resumes the reads and writes of a host's store. */
     public void hangStore(String hostId, boolean hangs) {
         hang(hostId, hangs ? new String[] {"log", "log-reader"} : new String[0]);
     }
@@ -213,23 +214,23 @@ public final class Stage {
         disks.put(hostId, copy.copy());
     }
 
-    /** From its next start on a host listens elsewhere, and all others are told so. */
+    /** Changes a host's listen address from its next start, and updates the other hosts' configuration. */
     public void move(String hostId, String address) {
         addresses.put(hostId, address);
         lives.values().forEach(life -> life.node.setAddresses(addresses));
     }
 
-    /** From its next start on a host listens elsewhere, and it alone knows. */
+    /** Changes a host's listen address from its next start, without updating the other hosts. */
     public void moveUntold(String hostId, String address) {
         places.put(hostId, address);
     }
 
-    /** From its next start on the configuration of a host has these addresses alone. */
+    /** Configures a host with only these peer addresses from its next start. */
     public void tell(String hostId, Map<String, String> book) {
         told.put(hostId, book);
     }
 
-    /** Cuts or heals the way from one host to another. A connection needs both ways to be made, and its own way to stay. */
+    /** Cuts or heals a one-way link. A connection needs both directions to be established, and then only its own. */
     public void setCut(String from, String to, boolean isCut) {
         link(from, to).cutUntilNs = isCut ? Long.MAX_VALUE : 0;
         if (isCut) {
@@ -237,7 +238,7 @@ public final class Stage {
         }
     }
 
-    /** Cuts every way between a host of one side and a host of the other, in both directions. */
+    /** Cuts all links between the two sides, in both directions. */
     public void partition(Collection<String> oneSide, Collection<String> otherSide) {
         for (String one : oneSide) {
             for (String other : otherSide) {
@@ -247,7 +248,7 @@ public final class Stage {
         }
     }
 
-    /** From now on frames from one host to another take so much longer. */
+    /** Adds latency to a one-way link. */
     public void setDelay(String from, String to, long ms) {
         link(from, to).delay(ms * MS, Long.MAX_VALUE);
     }
@@ -257,7 +258,7 @@ public final class Stage {
         world.network().delayAll(ms * MS, Long.MAX_VALUE);
     }
 
-    /** From now on so many of a hundred frames from one host to another vanish. */
+    /** Drops this percentage of the frames on a one-way link. */
     public void setLoss(String from, String to, int percent) {
         link(from, to).lose(percent, Long.MAX_VALUE);
     }
@@ -267,13 +268,13 @@ public final class Stage {
         world.network().heal();
     }
 
-    /** Time goes on, and no process runs: the whole machine was asleep. */
+    /** Pauses all processes while time passes, as in a system suspend. */
     public void sleep(long ms) {
         world.hosts().forEach(host -> host.pause(ms * MS));
         runFor(ms);
     }
 
-    /** Turns and deliveries so far, on all hosts together. */
+    /** The number of simulation steps so far, on all hosts together. */
     public long turns() {
         return turns;
     }
@@ -288,7 +289,7 @@ public final class Stage {
         return world.hash();
     }
 
-    /** Lets everything happen for so long. */
+    /** Runs the simulation for this long. */
     public void runFor(long ms) {
         runUntil(() -> false, ms);
     }

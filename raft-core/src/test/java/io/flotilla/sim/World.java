@@ -12,8 +12,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts, network, time, and everything that happens, one event after another, in one thread. The same {@link Scenario} makes the same events in the same
- * order, on any machine.
+ * A discrete-event simulation of hosts, network and time, on one thread. The same {@link Scenario} produces the same
+ * events in the same order, on any machine.
  */
 public final class World {
     /** Kinds of events, as they are counted. */
@@ -61,17 +61,17 @@ public final class World {
         }
     }
 
-    /** A world in which nothing happens by itself: for tests of what watches worlds. */
+    /** A world with no running hosts, clients or faults, for tests of the checkers. */
     public static World still(Shape shape) {
         return new World(new Scenario(1, shape, List.of()), Setup.USUAL);
     }
 
-    /** From now on nobody follows what hosts say and whether they should: a test does what it wants with them, and judges it. */
+    /** Turns off the built-in checks, for a test that scripts the hosts and checks them itself. */
     void leaveToTest() {
         judged = false;
     }
 
-    /** True if what happens is held against what must hold. */
+    /** Whether the built-in checks are on. */
     boolean isJudged() {
         return judged;
     }
@@ -94,7 +94,7 @@ public final class World {
         return nowNs - FIRST_NS;
     }
 
-    /** Chance, where the scenario leaves something to it. */
+    /** The scenario's random source. */
     public SeededNumbers numbers() {
         return numbers;
     }
@@ -103,7 +103,7 @@ public final class World {
         return network;
     }
 
-    /** What is known of every group from outside: committed entries, durable logs, votes, leaders. */
+    /** The observed state of every group: committed entries, durable logs, votes and leaders. */
     public Facts facts() {
         return facts;
     }
@@ -125,18 +125,18 @@ public final class World {
         return machines;
     }
 
-    /** What a process is given as its end of the network. */
+    /** The transport that a process gets for this endpoint. */
     Transport given(Endpoint end) {
         return ends.apply(end);
     }
 
-    /** True if every group is founded, and keeps a quorum of hosts that were never wiped when this one is. */
+    /** Whether every group of this host is bootstrapped, and keeps a quorum if the host is wiped. */
     public boolean canLose(SimHost host) {
         return host.groups().stream()
                 .allMatch(group -> facts.isFounded(group) && canDecide(group, other -> other != host));
     }
 
-    /** True if all that share a group with this host have noted that its store has come further than a copy. */
+    /** Whether all peers of this host have persisted a position of its store that is beyond {@code copy}. */
     public boolean allKnowMore(SimHost host, SimStore.Copy copy) {
         return hosts.stream()
                 .filter(other -> other != host && !other.isWiped())
@@ -144,7 +144,10 @@ public final class World {
                 .allMatch(other -> other.disk().hasSeenBeyond(host, copy));
     }
 
-    /** True if those of the hosts that have not lost their replica of a group can decide there, whatever comes of a change of members. */
+    /**
+     * Whether the intact replicas on those hosts form a quorum of the group, for any outcome of a pending membership
+     * change.
+     */
     public boolean canDecide(long group, Predicate<SimHost> those) {
         return facts.group(group)
                 .canDecide(replica -> replica.isThere()
@@ -152,7 +155,7 @@ public final class World {
                         && those.test(hosts.get(replica.host())));
     }
 
-    /** Does something after a while. */
+    /** Schedules an action. */
     public void after(long delayNs, Runnable action) {
         at(nowNs + delayNs, new SimEvent() {
             @Override
@@ -189,7 +192,7 @@ public final class World {
         return counts[kind];
     }
 
-    /** Faults that were injected, and had something to be done to. */
+    /** The number of injected faults that had a target. */
     public long faults() {
         return faults;
     }
@@ -202,8 +205,8 @@ public final class World {
     }
 
     /**
-     * So long after it was asked, what has a deadline has ended, if nothing was in the way of its host: its clock may be a twentieth off, and its threads need a few turns
-     * beside the accuracy that is promised.
+     * The time by which a request with this timeout must have completed on an undisturbed host. It allows for 5 %
+     * clock drift, the promised timer accuracy, and a few thread wake-ups.
      */
     public long overdueNs(long timeoutNs) {
         return timeoutNs + timeoutNs / CLOCK_PART + ACCURACY_NS + TURNS * shape().get(Setting.CPU_US) * 1000;
@@ -214,12 +217,12 @@ public final class World {
         return hash;
     }
 
-    /** Something that must hold does not. The first of them ends the run, even where the engine catches what is thrown. */
+    /** Records a violation, and returns it for throwing. The first one ends the run, even if the engine catches it. */
     public Violation violated(Invariant invariant, String what) {
         return violated(invariant.toString(), what);
     }
 
-    /** As {@link #violated(Invariant, String)}, for a rule of one's own, which has a name without a colon. */
+    /** As {@link #violated(Invariant, String)}, for a custom rule. Its name must not contain a colon. */
     public Violation violated(String invariant, String what) {
         Violation made =
                 new Violation(invariant, what + " (at event " + events + ", " + passedNs() / 1_000_000 + " ms)");
@@ -229,12 +232,12 @@ public final class World {
         return made;
     }
 
-    /** As {@link #violated(Invariant, String)}, with what was thrown. */
+    /** As {@link #violated(Invariant, String)}, with a cause. */
     public Violation violated(Invariant invariant, String what, Throwable cause) {
         return violated(invariant.toString(), what, cause);
     }
 
-    /** As {@link #violated(String, String)}, with what was thrown: if that is a violation, there is no other. */
+    /** As {@link #violated(String, String)}, with a cause. A cause that is itself a violation is returned unchanged. */
     public Violation violated(String invariant, String what, Throwable cause) {
         if (cause instanceof Violation first) {
             return first;
@@ -246,21 +249,21 @@ public final class World {
         return made;
     }
 
-    /** Fails the run unless {@code holds}. Callers on hot paths test first and build words after. */
+    /** Fails the run unless {@code holds}. On hot paths, test first and build the message only on failure. */
     public void expect(boolean holds, Invariant invariant, String what) {
         if (!holds) {
             throw violated(invariant, what);
         }
     }
 
-    /** As {@link #expect(boolean, Invariant, String)}, for a rule of one's own. */
+    /** As {@link #expect(boolean, Invariant, String)}, for a custom rule. */
     public void expect(boolean holds, String invariant, String what) {
         if (!holds) {
             throw violated(invariant, what);
         }
     }
 
-    /** Told when the process of a host ends. */
+    /** Sets the listener for the end of any host's process. */
     void onHostLost(Runnable listener) {
         onHostLost = listener;
     }
@@ -271,7 +274,7 @@ public final class World {
         }
     }
 
-    /** Lets everything happen for a while. */
+    /** Runs the simulation for this long. */
     public void runFor(long ns) {
         long untilNs = nowNs + ns;
         while (nowNs < untilNs && step()) {
@@ -279,7 +282,7 @@ public final class World {
         }
     }
 
-    /** Lets the next event happen; false when there is none. */
+    /** Runs the next event; false if there is none. */
     public boolean step() {
         SimEvent next = queue.poll();
         if (next == null) {

@@ -1,15 +1,17 @@
 /**
- * The whole system in one thread: NodeHosts that ship, on virtual time, network and disk, from one seed. {@link io.flotilla.sim.Simulation} runs a
- * {@link io.flotilla.sim.Scenario}; {@link io.flotilla.sim.World} is what happens in between.
+ * A deterministic simulator. It runs production NodeHosts on one thread, with virtual time, network and disks, from
+ * one seed. {@link io.flotilla.sim.Simulation} runs a {@link io.flotilla.sim.Scenario} in a {@link
+ * io.flotilla.sim.World}.
  *
- * <p>To add a fault: a class in {@code io.flotilla.sim.fault} and its line in {@code Faults}. To add an invariant: its sentence in {@code Invariant}, a class in {@code
- * io.flotilla.sim.check} and its line in {@code Checkers}. To add what must hold in peace when something happens: a {@code Trial} and its line in
- * {@code Trials}. To add a workload: a class in {@code io.flotilla.sim.work}, put in by a
- * {@link io.flotilla.sim.Setup}; {@link io.flotilla.sim.Seeds} runs it.
+ * <p>To add a fault, add a class in {@code io.flotilla.sim.fault} and list it in {@code Faults}. To add an invariant,
+ * add a constant in {@code Invariant} and a class in {@code io.flotilla.sim.check}, and list that in {@code Checkers}.
+ * To add a check to the recovery phase, add a {@code LivenessScenario} and list it in {@code LivenessScenarios}. To
+ * add a workload, add a class in {@code io.flotilla.sim.work}, pass it in a {@link io.flotilla.sim.Setup}, and run it
+ * with {@link io.flotilla.sim.Seeds}.
  *
  * <p>{@link io.flotilla.sim.fleet.FleetSimulation} covers placement and the life cycle of groups.
  *
- * <p>A test that wants to say itself what happens, and judges it, puts its hosts on a {@link io.flotilla.sim.Stage}.
+ * <p>A test that scripts its own faults and checks uses a {@link io.flotilla.sim.Stage}.
  */
 @NullMarked
 package io.flotilla.sim;

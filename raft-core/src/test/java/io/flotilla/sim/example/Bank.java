@@ -13,7 +13,7 @@ import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.List;
 
-/** Accounts, and transfers between them: a command is its number (i64), from (u8), to (u8) and how much (u8). */
+/** A state machine of accounts. A command is a transfer: its number (i64), from (u8), to (u8) and amount (u8). */
 final class Bank implements StateMachine {
     static final int ACCOUNTS = 10;
     static final long TOTAL = 1000;
@@ -37,7 +37,7 @@ final class Bank implements StateMachine {
         return Result.of(balances[from]);
     }
 
-    /** Whatever the query: what all accounts hold together. */
+    /** Every query returns the sum of all balances. */
     @Override
     public Object lookup(Object query) {
         return Arrays.stream(balances).sum();

@@ -7,7 +7,7 @@ import io.flotilla.sim.work.Workload;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Clients of a {@link Bank}: they transfer, and at times look whether money was lost or made. */
+/** Clients of a {@link Bank}. They make transfers, and sometimes check that the total is unchanged. */
 final class BankClients implements Workload {
     private long number;
 

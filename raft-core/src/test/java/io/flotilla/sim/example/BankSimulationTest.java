@@ -18,8 +18,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /**
- * A state machine in the simulator, to be copied: {@link #BANKS} makes it, {@link #theBankLosesNoMoney} runs seeds. The other tests hold that the example
- * notices what it is there to notice, and that it is found.
+ * An example to copy: {@link #BANKS} creates the state machine, and {@link #theBankLosesNoMoney} runs the seeds. The
+ * other tests check that the example detects a bug, and that the README links to it.
  */
 class BankSimulationTest {
     private static final long EVENTS = 5_000;
@@ -56,7 +56,6 @@ class BankSimulationTest {
                 .hasMessageStartingWith(Invariant.DETERMINISM + ": ");
     }
 
-    /** Who reads the first page finds this one. */
     @Test
     void theReadmeLeadsHere() throws Exception {
         Path root = Path.of(System.getProperty("project.basedir", "."), "..");

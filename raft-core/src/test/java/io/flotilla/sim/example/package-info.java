@@ -1,8 +1,8 @@
 /**
- * How a user simulates a state machine of their own: {@code Bank} is the machine, {@code BankClients} makes commands and checks what reads answer, and
- * {@code BankSimulationTest} runs both on seeds. Each command has a number of its own, so that no two are alike.
+ * How to simulate your own state machine: {@code Bank} is the state machine, {@code BankClients} creates commands and checks reads, and
+ * {@code BankSimulationTest} runs both on seeds. Commands are numbered, so that each is unique.
  *
- * <p>The seed that fails is told with what was broken, is made small, and leaves a scenario file behind. The printed commands run the same test again with that
+ * <p>A failing seed is reported with the violation, shrunk, and saved as a scenario file. The printed commands run the same test again with that
  * seed alone ({@code -Dsim.seed=N}) or with the small scenario ({@code -Dsim.scenario=FILE}). Besides Flotilla such a test needs
  *
  * <pre>{@code

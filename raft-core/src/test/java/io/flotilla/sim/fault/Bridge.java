@@ -5,7 +5,7 @@ import io.flotilla.sim.Shape;
 import io.flotilla.sim.World;
 import java.util.List;
 
-/** Two parts that reach one another over one host alone: bit i of {@code side} is host i + 1. */
+/** A partition whose sides both reach one bridge host. Bit i of {@code side} is host i + 1. */
 final class Bridge implements FaultKind {
     @Override
     public String name() {

@@ -5,24 +5,24 @@ import io.flotilla.sim.World;
 import java.util.List;
 
 /**
- * A way in which something goes wrong. One that lasts ends by itself, so that leaving a fault out of a scenario leaves its end out too. Stateless.
+ * A kind of fault. A lasting fault schedules its own end, so removing it from a scenario removes that too. Stateless.
  */
 public interface FaultKind {
     /** Its name in a scenario file: lower case, with dashes. */
     String name();
 
-    /** The numbers that it takes, in order. */
+    /** Its parameters, in order. */
     List<Parameter> parameters();
 
-    /** False if nothing can come of it in a world of that shape: then it is not drawn, and where a scenario has it nothing happens. */
+    /** False if it can have no effect in that shape. It is then not drawn, and is ignored if a scenario has it. */
     default boolean isPossibleIn(Shape shape) {
         return true;
     }
 
     /**
-     * Makes it happen; {@code numbers} are in the order of {@link #parameters}.
+     * Injects the fault. {@code numbers} are in the order of {@link #parameters}.
      *
-     * @return false if there was nothing to do it to, such as a process that does not run: then it does not count
+     * @return false if it had no target, such as a running process; it is then not counted
      */
     boolean inject(World world, long[] numbers);
 }

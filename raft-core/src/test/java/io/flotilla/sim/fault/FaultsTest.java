@@ -18,7 +18,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
-/** Each kind of fault by itself, again and again: it happens, it changes what happens, and the system bears it. */
+/** Injects each kind of fault alone, many times. It must take effect, change the run, and violate no invariant. */
 @Tag("long")
 class FaultsTest {
     private static final long EVENTS = 6_000;
@@ -54,7 +54,7 @@ class FaultsTest {
         }
     }
 
-    /** What differs only if something happened otherwise; the hash has the faults themselves in it. */
+    /** Figures that differ only if the run did. The hash is unsuitable, because it includes the faults themselves. */
     private static List<Long> trace(RunReport report) {
         return List.of(report.events(), report.virtualNs(), report.operations());
     }

@@ -7,9 +7,9 @@ import io.flotilla.sim.SimStore;
 import io.flotilla.sim.World;
 import io.flotilla.testkit.InMemoryDisk.FailedSave;
 
-/** What goes wrong with one host: its threads, its clock, its ways, its disks, its state machines. */
+/** Faults of one host: its threads, clock, links, disks and state machines. */
 final class HostFaults {
-    /** Nothing of a process runs for a while; clocks go on. */
+    /** Pauses a process. Clocks keep running. */
     static final Row PAUSE = Row.host(
             "pause",
             (world, host, own) -> {
@@ -18,7 +18,7 @@ final class HostFaults {
             },
             Parameter.ms(1, 3000));
 
-    /** The threads of a host get little of the processor for a while. */
+    /** Starves a host's threads of CPU for a while. */
     static final Row SLOW = Row.host(
             "slow",
             (world, host, own) -> {
@@ -28,7 +28,7 @@ final class HostFaults {
             new Parameter("factor", 2, 20),
             Parameter.ms(10, 2000));
 
-    /** A host's clock runs so many millionths too fast from now on; {@code ppm} 50,000 is right. */
+    /** Sets a host's clock drift to {@code ppm} minus 50,000 parts per million. */
     static final Row CLOCK_RATE = Row.host(
             "clock-rate",
             (world, host, own) -> {
@@ -37,7 +37,7 @@ final class HostFaults {
             },
             new Parameter("ppm", 0, 100_000));
 
-    /** One host is alone. */
+    /** Isolates one host. */
     static final Row ISOLATE = Row.host(
                     "isolate",
                     (world, host, own) -> {
@@ -47,7 +47,7 @@ final class HostFaults {
                     Parameter.ms(10, 3000))
             .in(Row::hasOthers);
 
-    /** A host hears and is not heard. */
+    /** Cuts a host's outbound links. */
     static final Row MUTE = Row.host(
                     "mute",
                     (world, host, own) -> {
@@ -59,7 +59,7 @@ final class HostFaults {
                     Parameter.ms(10, 3000))
             .in(Row::hasOthers);
 
-    /** A host is heard and does not hear. */
+    /** Cuts a host's inbound links. */
     static final Row DEAF = Row.host(
                     "deaf",
                     (world, host, own) -> {
@@ -71,7 +71,7 @@ final class HostFaults {
                     Parameter.ms(10, 3000))
             .in(Row::hasOthers);
 
-    /** A disk takes no write for a while. */
+    /** Stalls a disk's writes for a while. */
     static final Row STALL = Row.host(
             "stall",
             (world, host, own) -> {
@@ -80,7 +80,7 @@ final class HostFaults {
             },
             Parameter.ms(1, 3000));
 
-    /** A disk takes no write any more, longer than anybody waits, until somebody notices and starts the process again. */
+    /** Hangs a disk for longer than any timeout, then restarts the process. */
     static final Row HANG = Row.host("hang", HostFaults::hang, Parameter.ms(3000, 30_000));
 
     /** A disk is full for a while. */
@@ -93,7 +93,7 @@ final class HostFaults {
             },
             Parameter.ms(10, 3000));
 
-    /** The next flush of a log fails, and its pages are lost (or, {@code written} 1, are there after all). Some time after it the process is started again. */
+    /** Fails the log's next fsync, and later restarts the process. The data is lost, unless {@code written} is 1. */
     static final Row SYNC_FAILS = Row.host(
             "sync-fails",
             (world, host, own) -> {
@@ -103,7 +103,7 @@ final class HostFaults {
             new Parameter("written", 0, 1),
             Parameter.ms(10, 3000));
 
-    /** A bit is turned on the way from a disk: the replica that reads says so and stops. Some time after it the process is started again. */
+    /** Flips a bit in log reads, and later restarts the process. The replica must report the corruption and stop. */
     static final Row FLIP_READ = Row.host(
             "flip-read",
             (world, host, own) -> {
@@ -113,7 +113,10 @@ final class HostFaults {
             new Parameter("reads", 1, 2),
             Parameter.ms(10, 3000));
 
-    /** A process ends, and when it starts again one bit of what its host has recorded of itself and its groups is turned on its way. It must notice, and not start; then it is tried again. */
+    /**
+     * Crashes a host, and flips a bit in a metadata record at its next start. That start must fail, and is then
+     * retried.
+     */
     static final Row FLIP_RECORD = Row.host(
             "flip-record",
             (world, host, own) -> {
@@ -125,8 +128,8 @@ final class HostFaults {
             Parameter.ms(1, 1000));
 
     /**
-     * A process ends, and when it starts again its store has no log of one of the replicas that it has a record of. That one may have voted: it is damaged, not new, and
-     * must not start. Some time after it the process is started again, and the log is there.
+     * Restarts a host with one replica's log hidden. That replica may have voted, so it must be treated as damaged,
+     * not new, and must not start. A later restart restores the log.
      */
     static final Row HIDE_LOG = Row.host(
             "hide-log",
@@ -139,7 +142,10 @@ final class HostFaults {
             Parameter.group(),
             Parameter.ms(10, 1000));
 
-    /** The directory of a host is wiped, its log alone or with all that its state machines have, and the process started on nothing. Only where every group can bear the loss for good. */
+    /**
+     * Wipes a host's log, and optionally its state machines, and restarts it. Only if every group can tolerate the
+     * permanent loss.
+     */
     static final Row WIPE = Row.host(
             "wipe",
             (world, host, own) -> world.canLose(host) && wipe(world, host, own[1] == 1, own[0]),
@@ -147,8 +153,8 @@ final class HostFaults {
             new Parameter("keep-machines", 0, 1));
 
     /**
-     * The disks of a host go back to what they were a while ago, after all that share its groups have noted that it has come further: what they cannot know they cannot tell. Not where
-     * members change, since a new one has noted nothing yet.
+     * Rolls a host's disks back, once all its peers have persisted a later position of its store: otherwise they could
+     * not detect it. Not used with membership changes, because a new member has persisted none.
      */
     static final Row ROLL_BACK = Row.host(
                     "roll-back",
@@ -175,12 +181,18 @@ final class HostFaults {
                     new Parameter("down-ms", 1, 1000))
             .in(shape -> !shape.changesMembers() && shape.get(Setting.HOSTS) > 1);
 
-    /** As {@link #WIPE}, also while groups are being founded: whoever has promised something and forgotten it must not take part again. */
+    /**
+     * As {@link #WIPE}, but also during bootstrap. A replica that has lost a vote or an acknowledged entry must not
+     * become active again.
+     */
     static final Row WIPE_FOUNDER = Row.host(
                     "wipe-founder", (world, host, own) -> wipe(world, host, false, own[0]), Parameter.ms(1, 300))
             .in(shape -> shape.is(Setting.FOUNDING));
 
-    /** The next update of a state machine throws: its replica takes no part until, some time after it, the process is started again and an operator resumes it. */
+    /**
+     * Makes a state machine's next update throw. Its replica is quarantined until the process is restarted and the
+     * operator resumes it.
+     */
     static final Row MACHINE_THROWS = Row.host(
             "machine-throws",
             (world, host, own) -> {
@@ -191,8 +203,8 @@ final class HostFaults {
             Parameter.ms(10, 3000));
 
     /**
-     * The next sync of a state machine fails, and what it had written since the last is lost with the process: nobody may take a later sync's word for it. Its replica
-     * takes no part until, some time after it, the process is started again and an operator resumes it.
+     * Fails a state machine's next sync. Its unsynced writes are lost with the process, so a later successful sync
+     * must not be trusted. Its replica is quarantined until the process is restarted and the operator resumes it.
      */
     static final Row MACHINE_SYNC_FAILS = Row.host(
                     "machine-sync-fails",
@@ -205,8 +217,8 @@ final class HostFaults {
             .in(HostFaults::hasMachinesOnDisk);
 
     /**
-     * The data of a state machine on a disk are gone, all or the newest, and the process is started again. If the log has all of it, the machine begins anew; if not, the replica is not started
-     * as if it were whole. Only where every group can bear the loss for good.
+     * Deletes all or the newest data of an on-disk state machine, and restarts the process. The replica must rebuild
+     * it from the log, or refuse to start if that is compacted. Only if every group can tolerate the permanent loss.
      */
     static final Row LOSE_MACHINE = Row.host(
                     "lose-machine",

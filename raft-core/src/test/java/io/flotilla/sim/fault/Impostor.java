@@ -16,8 +16,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * For a while a host votes, and acknowledges everything, in the name of all other replicas of a group: of those that others hold, and, of its own, in the
- * name of another incarnation of the group. It proposes to that incarnation, and answers what others were asked. Nobody may believe it.
+ * For a while, a host forges votes and acknowledgements from all other replicas of a group. For its own replica, it
+ * uses another incarnation of the group. It also proposes to that incarnation, and answers requests that were sent to
+ * others. All of it must be ignored.
  */
 final class Impostor implements FaultKind {
     private static final long BETWEEN_NS = 5 * Faults.MS;
@@ -79,7 +80,7 @@ final class Impostor implements FaultKind {
                         group, uid, replica, to, target.ledTerm(), target.disk().last()));
     }
 
-    /** A command of nobody's, for another incarnation of the group. */
+    /** Sends a proposal that no client made, for another incarnation of the group. */
     private static void propose(World world, long[] numbers, long uid) {
         FrameWriter writer = new FrameWriter();
         writer.begin(FrameType.REQUEST);

@@ -6,9 +6,15 @@ import io.flotilla.sim.SimHost;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Somebody asks for other members of a group, whatever else goes on: for all of them at once, or for one more or less. What is asked for need not be possible now. */
+/**
+ * Requests membership changes at any time, for the whole membership or for one host. A request may be impossible at
+ * that moment.
+ */
 final class MemberFaults {
-    /** A host is asked to make these hosts the members: bit i is host i + 1, and of those the ones among {@code learners} learn. */
+    /**
+     * Requests the membership {@code hosts}, where bit i is host i + 1. Those also in {@code learners} become
+     * learners.
+     */
     static final Row RECONFIGURE = Row.host(
                     "reconfigure",
                     (world, host, own) -> {
@@ -29,7 +35,7 @@ final class MemberFaults {
                     Parameter.ms(100, 20_000))
             .in(Shape::changesMembers);
 
-    /** A host is asked to add another one to the members that it knows, or to remove it. */
+    /** Asks a host to add or remove another one. */
     static final Row CHANGE_MEMBER = Row.host(
                     "change-member",
                     (world, host, own) ->

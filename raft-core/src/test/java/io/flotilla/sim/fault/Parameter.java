@@ -5,11 +5,12 @@ import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 
 /**
- * A number that a fault takes.
+ * A numeric parameter of a fault.
  *
- * @param name in a scenario file; one that ends in {@code host}, or is {@code hosts}, {@code side}, {@code learners} or {@code group}, is drawn among those of the scenario
- * @param min least value
- * @param max greatest value
+ * @param name its name in a scenario file. One that ends in {@code host}, or is {@code hosts}, {@code side}, {@code
+ *     learners} or {@code group}, is drawn from the scenario's hosts or groups
+ * @param min the smallest value
+ * @param max the largest value
  */
 public record Parameter(String name, long min, long max) {
     private static final int ALL_HOSTS = 8;
@@ -31,7 +32,7 @@ public record Parameter(String name, long min, long max) {
         return new Parameter("learners", 0, (1L << (ALL_HOSTS + 1)) - 1);
     }
 
-    /** One part of all hosts, such that another is left: bits as in {@link #hosts}. */
+    /** One side of a partition, with bits as in {@link #hosts}. */
     public static Parameter side() {
         return new Parameter("side", 1, (1L << (ALL_HOSTS + 1)) - 1);
     }

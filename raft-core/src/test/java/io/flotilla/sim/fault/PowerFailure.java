@@ -4,7 +4,7 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 import java.util.List;
 
-/** Several hosts end at the same moment: bit i of {@code hosts} is host i + 1. */
+/** Crashes several hosts at once. Bit i of {@code hosts} is host i + 1. */
 final class PowerFailure implements FaultKind {
     @Override
     public String name() {

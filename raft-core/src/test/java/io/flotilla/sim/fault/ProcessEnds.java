@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A process ends, and is started again.
+ * Ends a process, and restarts it later.
  *
- * @param how in the middle of what it does, with its machine ({@link SimHost#crash}) or alone ({@link SimHost#kill}), or in order ({@link SimHost#close})
+ * @param how a power failure ({@link SimHost#crash}), a kill ({@link SimHost#kill}) or a graceful close ({@link
+ *     SimHost#close})
  */
 record ProcessEnds(String name, Consumer<SimHost> how) implements FaultKind {
     @Override

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** A kind of fault that is a few words: see {@link HostFaults} and {@link WayFaults}. */
+/** A kind of fault that is defined by a lambda. See {@link HostFaults} and {@link WayFaults}. */
 record Row(String name, List<Parameter> parameters, Predicate<Shape> isPossible, Injection injection)
         implements FaultKind {
     /** As {@link FaultKind#inject}. */
@@ -17,12 +17,12 @@ record Row(String name, List<Parameter> parameters, Predicate<Shape> isPossible,
         boolean into(World world, long[] numbers);
     }
 
-    /** Happens to a host; {@code own} are the numbers besides it. */
+    /** A fault of a host. {@code own} are the remaining parameters. */
     interface ToHost {
         boolean happen(World world, SimHost host, long[] own);
     }
 
-    /** Happens on the way from one host to another, which are not the same; {@code own} are the numbers besides them. */
+    /** A fault of the link between two distinct hosts. {@code own} are the remaining parameters. */
     interface OnWay {
         boolean happen(World world, long from, long to, long[] own);
     }
@@ -44,7 +44,7 @@ record Row(String name, List<Parameter> parameters, Predicate<Shape> isPossible,
                         numbers[0] != numbers[1] && fault.happen(world, numbers[0], numbers[1], after(2, numbers)));
     }
 
-    /** The same, possible only in such worlds. */
+    /** Returns a copy that is possible only in these shapes. */
     Row in(Predicate<Shape> worlds) {
         return new Row(name, parameters, isPossible.and(worlds), injection);
     }

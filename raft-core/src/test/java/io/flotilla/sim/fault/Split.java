@@ -5,7 +5,7 @@ import io.flotilla.sim.Shape;
 import io.flotilla.sim.World;
 import java.util.List;
 
-/** The network falls into two parts: bit i of {@code side} is host i + 1. */
+/** Partitions the network in two. Bit i of {@code side} is host i + 1. */
 final class Split implements FaultKind {
     @Override
     public String name() {

@@ -5,7 +5,10 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 import java.util.List;
 
-/** A replica is stopped in order, its process goes on, and it is started again: at once, or after a while, and at first with founders that are others, which must be refused. */
+/**
+ * Stops a replica in a running process, and restarts it at once or later. It first tries a start with other initial
+ * members, which must be refused.
+ */
 final class StopReplica implements FaultKind {
     private static final long ENDS_WITHIN_NS = 500 * Faults.MS;
 

@@ -4,7 +4,7 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 import java.util.List;
 
-/** Leadership of a group is handed to another replica; or somebody else wants it elsewhere at the same time. */
+/** Requests a leadership transfer, and optionally a competing one to another replica. */
 final class Transfer implements FaultKind {
 
     @Override

@@ -5,13 +5,13 @@ import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.World;
 
-/** What goes wrong on the way from one host to another. */
+/** Faults of the one-way link between two hosts. */
 final class WayFaults {
-    /** Nothing gets from one host to another; the way back is open. */
+    /** Cuts a link in one direction. */
     static final Row ONE_WAY =
             link("one-way", (link, nowNs, own) -> link.cut(nowNs + own[0] * Faults.MS), Parameter.ms(10, 3000));
 
-    /** Messages vanish on one way (message by message only: a connection loses nothing while it lasts). */
+    /** Drops messages. Not with TCP semantics, where a live connection loses nothing. */
     static final Row LOSS = link(
                     "loss",
                     (link, nowNs, own) -> link.lose(own[0], nowNs + own[1] * Faults.MS),
@@ -19,7 +19,7 @@ final class WayFaults {
                     Parameter.ms(10, 3000))
             .in(WayFaults::isMessageByMessage);
 
-    /** Messages come twice on one way (message by message only). */
+    /** Duplicates messages. Not with TCP semantics. */
     static final Row REPEAT = link(
                     "repeat",
                     (link, nowNs, own) -> link.repeat(own[0], nowNs + own[1] * Faults.MS),
@@ -27,43 +27,46 @@ final class WayFaults {
                     Parameter.ms(10, 3000))
             .in(WayFaults::isMessageByMessage);
 
-    /** Messages overtake one another on one way (message by message only). */
+    /** Reorders messages. Not with TCP semantics. */
     static final Row DISORDER = link(
                     "disorder", (link, nowNs, own) -> link.disorder(nowNs + own[0] * Faults.MS), Parameter.ms(10, 3000))
             .in(WayFaults::isMessageByMessage);
 
-    /** Frames take longer on one way. */
+    /** Adds latency. */
     static final Row DELAY = link(
             "delay",
             (link, nowNs, own) -> link.delay(own[0] * 1000, nowNs + own[1] * Faults.MS),
             new Parameter("more-us", 100, 300_000),
             Parameter.ms(10, 3000));
 
-    /** Frames wait on one way, and arrive all together. */
+    /** Holds frames, and delivers them together. */
     static final Row CLOG =
             link("clog", (link, nowNs, own) -> link.clog(nowNs + own[0] * Faults.MS), Parameter.ms(10, 2000));
 
-    /** One way holds only so many frames at a time; what does not fit is refused to the sender. */
+    /** Limits the frames in flight. Further sends are rejected. */
     static final Row NARROW = link(
             "narrow",
             (link, nowNs, own) -> link.narrow(own[0], nowNs + own[1] * Faults.MS),
             new Parameter("frames", 1, 5),
             Parameter.ms(10, 2000));
 
-    /** One bit of the next frame on one way is turned. */
+    /** Flips one bit of the next frame. */
     static final Row FLIP_FRAME = link("flip-frame", (link, nowNs, own) -> link.flipNext());
 
-    /** A connection breaks in the middle of its next frame: the other side has the beginning of it, and must not take that for a frame. */
+    /** Breaks a connection in the middle of its next frame. The receiver must discard the partial frame. */
     static final Row CUT_FRAME = link("cut-frame", (link, nowNs, own) -> link.cutNext());
 
-    /** A connection breaks; what is on its way, whole or in part, is lost. */
+    /** Resets a connection, losing its frames in flight. */
     static final Row RESET =
             Row.way("reset", (world, from, to, own) -> world.network().reset(from, to));
 
-    /** What is sent on one way vanishes and nobody is told, until the connection counts as broken. */
+    /** Drops frames silently, until the connection times out. */
     static final Row HALF_OPEN = Row.way("half-open", WayFaults::halfOpen, Parameter.ms(10, 1500));
 
-    /** A connection breaks, and the next try reaches another host, as with an address that somebody else has now. It must not be taken for the one that was called. */
+    /**
+     * Resets a connection, and routes the next attempt to another host, as with a reassigned address. That host must
+     * be refused.
+     */
     static final Row STRAY_DIAL = Row.way("stray-dial", (world, from, to, own) -> {
         world.network().link(from, to).strayNext();
         world.network().reset(from, to);
@@ -72,7 +75,7 @@ final class WayFaults {
 
     private WayFaults() {}
 
-    /** Something is wrong with a way, at once. */
+    /** A fault that changes a link's state at once. */
     private interface OnLink {
         void happen(Link link, long nowNs, long[] own);
     }

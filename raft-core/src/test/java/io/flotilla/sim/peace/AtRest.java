@@ -10,15 +10,15 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * {@link Invariant#BOUNDED}: where nobody asks anything any more, nothing is left over: no bytes of proposals, no windows, no reads, no promises, no timers. What comes and goes
- * in peace as well (a batch that is written for a compaction) is not there at every look; what leaked is.
+ * {@link Invariant#BOUNDED}: an idle host holds no proposal bytes, windows, reads, unsent messages or timers.
+ * Transient work, such as a compaction's write, is absent at some check; a leak is present at all of them.
  */
 final class AtRest {
     private static final long BETWEEN_LOOKS_NS = 100_000_000;
     private static final int LOOKS = 100;
 
     private final World world;
-    /** Hosts at which no look has found nothing yet. */
+    /** Hosts that have not yet been seen idle. */
     private final List<SimHost> busy;
 
     AtRest(World world, List<SimHost> hosts) {
@@ -26,7 +26,7 @@ final class AtRest {
         this.busy = new ArrayList<>(hosts);
     }
 
-    /** Looks at all hosts again and again until each was found at rest; throws a {@link Violation} when one never is. */
+    /** Polls the hosts until each was seen idle. Throws a {@link Violation} if one never is. */
     void await() {
         for (int look = 0; look < LOOKS && !busy.isEmpty(); look++) {
             world.runFor(BETWEEN_LOOKS_NS);

@@ -9,15 +9,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Holds up one update of a machine until a read and another update wait behind it: those two come to the machine as one piece of work. */
+/**
+ * Blocks one update of a state machine until a read and another update are queued behind it, so that those two run as
+ * one task.
+ */
 final class BehindAnUpdate {
     private BehindAnUpdate() {}
 
     /**
-     * Does that, at the leader of a group whose machine has threads of its own.
+     * Runs this on the leader of a group whose state machine runs on apply threads.
      *
-     * @param asked takes the operations that wait
-     * @param before runs when they do, and the machine has still to return
+     * @param asked receives the queued operations
+     * @param before runs once they are queued, before the blocked update returns
      */
     static void run(World world, Liveness peace, long group, SimHost leader, List<Operation> asked, Runnable before) {
         long arrivesNs = world.overdueNs(0) + 2 * peace.answerNs();
@@ -33,7 +36,7 @@ final class BehindAnUpdate {
         peace.await(first);
     }
 
-    /** The leader of a group whose machine has threads of its own; null where there is none, or not for certain for long enough. */
+    /** The group's leader. Null if there is none, it may not be stable, or state machines run on the step workers. */
     @Nullable
     static SimHost leaderOf(World world, Liveness peace, long group) {
         return peace.isSteady() && !world.shape().is(Setting.APPLY_WITH_STEP) ? peace.leaderOf(group) : null;

@@ -5,7 +5,7 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 import java.util.concurrent.CompletableFuture;
 
-/** Who asked a host for something that waits for its store is answered when the host is closed first ({@code CALLS_END}). */
+/** A stop or resume that waits for the store completes when the host is closed ({@code CALLS_END}). */
 final class CloseBehindOrders implements Trial {
     @Override
     public void run(World world, Liveness peace) {

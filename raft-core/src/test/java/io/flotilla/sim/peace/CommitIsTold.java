@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** What is committed is soon known to be, by every member that has it, also where nothing follows. */
+/** Every member that has an entry soon learns of its commit, even if no further entry follows. */
 final class CommitIsTold implements Trial {
-    /** A commit index that rides on nothing waits so long at most. */
+    /** The longest delay of a commit index that cannot be piggybacked. */
     private static final long TICK_NS = 10_000_000;
-    /** What is told once may be lost with a connection; then the next heartbeat tells it. */
+    /** A notification can be lost with its connection, and then waits for the next heartbeat. */
     private static final int ATTEMPTS = 4;
 
     @Override
@@ -23,7 +23,7 @@ final class CommitIsTold implements Trial {
         SimHost leader = peace.leaderOf(group);
         long toldNs = 2 * TICK_NS + 3 * peace.answerNs() + world.shape().get(Setting.CPU_US) * 10_000;
         if (leader == null || toldNs > world.shape().get(Setting.HEARTBEAT_MS) * 500_000) {
-            return; // the next heartbeat would tell it as soon
+            return; // the next heartbeat would carry it just as soon
         }
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             if (isTold(world, peace, leader, group, toldNs)) {
@@ -47,7 +47,7 @@ final class CommitIsTold implements Trial {
                 .allMatch(host -> says(peace, host, info -> info.groupId() == group && info.commitIndex() >= index));
     }
 
-    /** True if a host says that of one of its replicas. */
+    /** Whether any replica of the host matches. */
     private static boolean says(Liveness peace, SimHost host, Predicate<GroupInfo> what) {
         return peace.nodeOf(host).info().groups().stream().anyMatch(what);
     }

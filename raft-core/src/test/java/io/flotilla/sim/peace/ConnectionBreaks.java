@@ -7,9 +7,9 @@ import io.flotilla.sim.work.Operation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A connection that breaks concerns what was sent on it, and nothing else that its host has sent (J9). */
+/** A broken connection fails only the requests that were sent on it. */
 final class ConnectionBreaks implements Trial {
-    /** So many groups have room for a command at once, whatever the limits of the host. */
+    /** This many concurrent proposals fit within any host's limits. */
     private static final int MOST = 16;
 
     @Override

@@ -19,13 +19,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * When a storm is over in which members came and went, the world says who shall belong to each group. That must come about whatever was left half done, also without hosts
- * that are gone but not needed; and when those are back, whoever was removed is told ({@link Invariant#LIVENESS}).
+ * After a fault-injection phase with membership changes, picks a final membership for each group. The groups must
+ * reach it from any half-finished change, also while dispensable hosts are down. When those return, removed replicas
+ * must learn of their removal ({@link Invariant#LIVENESS}).
  */
 final class FinalMembers {
     private static final long AWAY_PERCENT = 30;
     private static final long TIMEOUTS = 100;
-    /** What was asked for in the storm is asked for again until its deadline, and comes in between. */
+    /** Changes from the fault-injection phase are retried until their deadlines, and can interfere. */
     private static final long SLACK_NS = 60_000_000_000L;
 
     private static final long ASK_NS = 10_000_000_000L;
@@ -35,11 +36,11 @@ final class FinalMembers {
 
     private final World world;
     private final long electionNs;
-    /** Hosts that are there. */
+    /** The hosts that are up. */
     private final List<SimHost> present;
-    /** By group: who shall belong to it. */
+    /** The final membership of each group. */
     private final TreeMap<Long, SortedMap<String, MemberSpec>> targets = new TreeMap<>();
-    /** Groups of which that is not so yet. */
+    /** The groups that have not reached it, with the last problem. */
     private final TreeMap<Long, String> open = new TreeMap<>();
 
     private boolean settled;
@@ -50,7 +51,10 @@ final class FinalMembers {
         this.present = new ArrayList<>(world.hosts());
     }
 
-    /** Makes it so. @return false if the storm has taken more than some group can bear: what was wiped while a change of members needed it */
+    /**
+     * Applies the final memberships. Returns false if a group has lost its quorum, because a host was wiped that a
+     * membership change needed.
+     */
     boolean settle() {
         for (long group = 1; group <= world.shape().get(Setting.GROUPS); group++) {
             if (!world.canDecide(group, host -> true)) {
@@ -116,7 +120,7 @@ final class FinalMembers {
         return target;
     }
 
-    /** Asks one member's host after another, until one says that it is done. */
+    /** Requests the change through random hosts until it succeeds. */
     private void ask(long group, SortedMap<String, MemberSpec> target, long untilNs) {
         if (world.nowNs() > untilNs) {
             return;
@@ -135,7 +139,7 @@ final class FinalMembers {
                         host + " has made others members of group " + group + " than it was asked for: " + members);
                 if (present.stream().allMatch(each -> isWhatItShallBe(each, group))) {
                     open.remove(group);
-                } else { // whoever was asked may not have met a new store yet
+                } else { // that host may not have known a new store incarnation yet
                     ask(group, target, untilNs);
                 }
             } else {
@@ -161,12 +165,12 @@ final class FinalMembers {
         return some.size() == others.size() && some.containsAll(others);
     }
 
-    /** Everybody is there again, and knows what it is. */
+    /** Restarts all hosts, and waits until each knows its role. */
     private void comeBack() {
         world.network().heal();
         world.hosts().forEach(SimHost::start);
         present.clear();
-        present.addAll(world.hosts()); // an earlier change may have left the group to one that was away
+        present.addAll(world.hosts()); // an earlier change may have made an absent host the leader
         long untilNs = world.nowNs() + TIMEOUTS * electionNs + SLACK_NS;
         askAgain(untilNs);
         while (!world.hosts().stream().allMatch(this::isWhatItShallBe)) {
@@ -178,7 +182,7 @@ final class FinalMembers {
         settled = true;
     }
 
-    /** A change that was asked for in the storm, and whose time is not over, can come in behind the last one: then that is asked for again. */
+    /** Requests the final membership again if an earlier change, still within its deadline, has overridden it. */
     private void askAgain(long untilNs) {
         targets.forEach((group, target) -> {
             if (!open.containsKey(group) && world.hosts().stream().anyMatch(host -> leadsOthers(host, group, target))) {
@@ -206,7 +210,7 @@ final class FinalMembers {
         return belongs == (host.replicaOf(group) != 0) && belongs == host.runs(group);
     }
 
-    /** How the groups stand that are not as they shall be: a line for each host. */
+    /** Describes the groups that have not converged, with one line per host. */
     private String complaints() {
         StringBuilder words = new StringBuilder();
         targets.forEach((group, target) -> {

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Calls that make no sense are refused at once, and hold nothing afterwards; a timeout of any length does. */
+/** Invalid calls are rejected at once, and leak nothing. A timeout of any length is valid. */
 final class FoolishCalls implements Trial {
     private static final Duration FOR_EVER = Duration.ofSeconds(Long.MAX_VALUE);
     private static final int BYTES = 1000;

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/** In peace a group goes to whom it is handed (thesis §3.10), and who asks in vain is told so long before the deadline. */
+/** A leadership transfer succeeds (thesis §3.10), and an impossible one fails long before its deadline. */
 final class GroupIsHandedOver implements Trial {
-    /** The transfer target asks for votes, and all write them down: that takes so many answers at most, and must be done in an election timeout. */
+    /** The target's election takes at most this many response times, which must fit in an election timeout. */
     private static final long ANSWERS = 4;
 
     private static final long TIMEOUTS = 3;
-    /** A connection to a process that is gone may break late, and take an order or a vote along. */
+    /** A connection to a dead process may break late, and lose a TimeoutNow or a vote. */
     private static final int TRIES = 4;
 
     @Override
@@ -52,7 +52,7 @@ final class GroupIsHandedOver implements Trial {
         peace.converge();
     }
 
-    /** Hands the group over until that succeeds. @return who leads it then */
+    /** Retries a transfer until it succeeds, and returns the new leader. */
     private static SimHost handOver(World world, Liveness peace, long group, List<SimHost> members) {
         for (int i = 1; ; i++) {
             List<SimHost> targets = new ArrayList<>(members);

@@ -8,10 +8,12 @@ import io.flotilla.sim.check.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Who is closed in order hands over what it leads, to members that are there: nobody waits until a leader is missed. */
+/**
+ * A gracefully closing host transfers its leaderships to reachable members, so no group waits for an election timeout.
+ */
 final class HostCloses implements Trial {
     private static final long SILENT_TIMEOUTS = 8;
-    /** A host that closes waits so long for its transfer targets, and looks once a second who still has none. */
+    /** A closing host waits this long for its transfers, and retries once a second. */
     private static final long CLOSES_WITHIN_NS = 2_000_000_000L;
 
     private static final long LOOK_NS = 1_000_000_000L;
@@ -37,8 +39,8 @@ final class HostCloses implements Trial {
                 led.add(info.groupId());
             }
         }
-        // What a breaking connection took along is given again after an election timeout: a vote too late, the order to
-        // stand mostly in time.
+        // A message lost with its connection is repeated after an election timeout. That is too late for a vote, but
+        // usually in time for a TimeoutNow.
         boolean heardByAll =
                 peace.isSteady() && world.network().areConnected(isToldAgain(world, peace) ? others : peace.core());
         host.close();
@@ -52,7 +54,7 @@ final class HostCloses implements Trial {
         peace.converge();
     }
 
-    /** True if a TimeoutNow that was lost is given again before the host stops waiting for its transfer targets. */
+    /** Whether a lost TimeoutNow is repeated before the host stops waiting for its transfers. */
     private static boolean isToldAgain(World world, Liveness peace) {
         long noticedNs = world.shape().get(Setting.CONNECTION_TIMEOUT_MS) * 1_000_000;
         return noticedNs + peace.electionNs() + LOOK_NS < CLOSES_WITHIN_NS;

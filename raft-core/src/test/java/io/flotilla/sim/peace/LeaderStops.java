@@ -7,7 +7,7 @@ import io.flotilla.sim.work.Operation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Who asks a leader whose replica has been stopped waits for the next one, and for no deadline (J9). */
+/** A request for a leader whose replica is stopped waits only for the next leader, not until its deadline. */
 final class LeaderStops implements Trial {
     @Override
     public void run(World world, Liveness peace) {

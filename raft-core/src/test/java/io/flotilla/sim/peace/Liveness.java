@@ -21,8 +21,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The second half of a run ({@link Invariant#LIVENESS}, {@link Invariant#NO_VAIN_WORK}, {@link Invariant#BOUNDED}): faults end, but only a core of hosts, in which every group has a quorum, is whole; the others are gone for good. The core
- * must come together in bounded virtual time, serve every group, and then be quiet and hold nothing back; and again after its power has failed.
+ * The recovery phase of a run ({@link Invariant#LIVENESS}, {@link Invariant#NO_VAIN_WORK}, {@link Invariant#BOUNDED}).
+ * Faults end, but at first only a core of hosts, with a quorum of every group, is up. The core must converge in
+ * bounded virtual time, serve every group, and then be idle with nothing pending. It must also recover from a power
+ * failure.
  */
 public final class Liveness {
     private static final long TIMEOUTS_TO_CONVERGE = 60;
@@ -30,13 +32,13 @@ public final class Liveness {
     private static final long TIMEOUTS_OF_PAUSE = 3;
     private static final long TIMEOUTS_OF_CUT = 6;
     private static final long TIMEOUTS_OF_BLINK = 10;
-    /** With election timeouts of so much, hosts may be that far apart. */
+    /** The high-latency check runs only with election timeouts of at least this. */
     private static final long FAR_FROM_NS = 1_000_000_000L;
 
     private static final long FAR_NS = 200_000_000L;
-    /** Entries before it are founding and the first leader's: a machine asks for none of them. */
+    /** Earlier entries are the bootstrap membership and the first no-op, which a state machine never needs. */
     private static final long FIRST_COMMAND = 3;
-    /** A short cut is so small a part of an election timeout. */
+    /** A short cut lasts an election timeout divided by this. */
     private static final long BLINK_PART = 4;
 
     private static final long STEADY_PARTS = 15;
@@ -50,7 +52,7 @@ public final class Liveness {
     private final Clients clients;
     private final Workload workload;
     private final List<SimHost> core = new ArrayList<>();
-    /** By group: answers that are still to come before it is served. */
+    /** By group, the responses still needed to show that it is served. */
     private final int[] missing;
 
     public Liveness(World world, Clients clients, Workload workload) {
@@ -60,7 +62,7 @@ public final class Liveness {
         this.missing = new int[world.shape().number(Setting.GROUPS) + 1];
     }
 
-    /** Runs it; throws a {@link Violation} when the core does not come together. */
+    /** Runs the phase. Throws a {@link Violation} if the core does not converge. */
     public void run() {
         clients.stop();
         world.network().heal();
@@ -87,7 +89,7 @@ public final class Liveness {
         loseMachines();
     }
 
-    /** Hosts that are up and in touch; a quorum of each group. */
+    /** The hosts that are up and connected. They include a quorum of each group. */
     List<SimHost> core() {
         return core;
     }
@@ -96,12 +98,12 @@ public final class Liveness {
         return world.shape().get(Setting.ELECTION_MS) * 1_000_000;
     }
 
-    /** Whatever is asked in peace ends within this. */
+    /** Every request in this phase completes within this time. */
     long soonNs() {
         return TIMEOUTS_OF_BLINK * electionNs() + SLACK_NS;
     }
 
-    /** The host that says of itself that it leads a group; null if none of the core does. */
+    /** The host of the core that reports leading the group; null if there is none. */
     @Nullable
     SimHost leaderOf(long group) {
         for (SimHost host : core) {
@@ -116,7 +118,7 @@ public final class Liveness {
         return null;
     }
 
-    /** Lets everything happen until these have ended, or should have. */
+    /** Runs until these operations have completed, or should have. */
     void await(List<Operation> asked) {
         long untilNs = world.nowNs() + soonNs();
         while (asked.stream().anyMatch(Operation::isOpen) && world.nowNs() < untilNs) {
@@ -124,23 +126,23 @@ public final class Liveness {
         }
     }
 
-    /** One of the groups, by chance. */
+    /** A random group. */
     long anyGroup() {
         return 1 + world.numbers().below(world.shape().get(Setting.GROUPS));
     }
 
-    /** One of them, by chance. */
+    /** A random element. */
     <T> T any(List<T> all) {
         return all.get((int) world.numbers().below(all.size()));
     }
 
-    /** The world is at peace again: see {@link #converge(long)}. */
+    /** Lets the frames in flight arrive, then runs {@link #converge(long)}. */
     void converge() {
         letArrive(electionNs());
         converge(electionNs());
     }
 
-    /** Every group takes a command and shows it at each of its replicas in the core, and all of these agree. */
+    /** Checks that every group commits a command, and that all its replicas in the core apply it and serve a read. */
     private void converge(long electionNs) {
         long untilNs = world.nowNs() + TIMEOUTS_TO_CONVERGE * electionNs + SLACK_NS;
         settled = 1;
@@ -184,7 +186,7 @@ public final class Liveness {
         }
     }
 
-    /** Whoever was given up and has its disks is there again, as far behind as it is. */
+    /** Restarts the hosts outside the core that still have their disks, however far behind they are. */
     private void comeBack() {
         world.network().heal();
         for (SimHost host : world.hosts()) {
@@ -208,7 +210,9 @@ public final class Liveness {
         return true;
     }
 
-    /** Proposes until that is answered, at one host of the core after another; then every replica of the core must answer a read. */
+    /**
+     * Proposes through random hosts of the core until it succeeds. Every replica in the core must then serve a read.
+     */
     private void write(long group, long untilNs) {
         SimHost host = core.get((int) world.numbers().below(core.size()));
         ask(workload.probe(world, group), host, untilNs, () -> write(group, untilNs), () -> {
@@ -221,7 +225,7 @@ public final class Liveness {
         });
     }
 
-    /** Reads until that is answered. */
+    /** Retries a read until it succeeds. */
     private void read(long group, SimHost host, long untilNs) {
         ask(workload.look(world, group), host, untilNs, () -> read(group, host, untilNs), () -> {});
     }
@@ -250,7 +254,7 @@ public final class Liveness {
 
     private int settled = 1;
 
-    /** Looks at one group after another; each that is settled stays so, because nobody asks anything more of it. */
+    /** Checks the groups in order. A converged group stays so, because it gets no more requests. */
     private boolean converged() {
         while (settled <= world.shape().number(Setting.GROUPS)) {
             if (missing[settled] > 0 || !agrees(settled)) {
@@ -288,7 +292,7 @@ public final class Liveness {
         return group.replica(host.replicaOf(group.id())).applied();
     }
 
-    /** Every replica of the core says that it can serve. */
+    /** Checks that every replica in the core reports ready. */
     private void ready(long electionNs) {
         letArrive(electionNs);
         Map<String, CompletableFuture<?>> asked = new TreeMap<>();
@@ -306,8 +310,8 @@ public final class Liveness {
     }
 
     /**
-     * All connections are cut for less than anybody's patience, and every replica is asked for something meanwhile. Whatever was lost: nobody waits for a deadline that is
-     * far away. A question is asked again (E9), and whose connection broke is told (J9).
+     * Cuts all links for less than any timeout, with requests to every replica in flight. No request may wait for its
+     * distant deadline: reads are retried, and requests on a broken connection fail.
      */
     private void blink(long electionNs) {
         long soonNs = TIMEOUTS_OF_BLINK * electionNs + SLACK_NS;
@@ -329,18 +333,21 @@ public final class Liveness {
         letArrive(electionNs);
     }
 
-    /** True if a short cut, or a long way, is certain to start no election: threads and ways take a small part of an election timeout. */
+    /**
+     * Whether a short cut or high latency cannot cause an election, because CPU and network delays are far below the
+     * election timeout.
+     */
     boolean isSteady() {
         long us = world.shape().get(Setting.CPU_US) + 2 * world.shape().get(Setting.NET_US);
         return 1000 * world.shape().get(Setting.ELECTION_MS) >= STEADY_PARTS * us;
     }
 
-    /** So long it takes about until somebody is answered. */
+    /** The approximate response time of a request. */
     long answerNs() {
         return 1000 * (5 * world.shape().get(Setting.NET_US) + 2 * world.shape().get(Setting.DISK_US));
     }
 
-    /** Hosts are far apart for a while: an answer takes longer than one waits until one asks again, and serves all the same (E9). */
+    /** Raises the latency above the retry interval of reads. The late responses must still complete them. */
     private void far(long electionNs) {
         if (electionNs < FAR_FROM_NS) {
             return;
@@ -356,12 +363,12 @@ public final class Liveness {
         letArrive(electionNs);
     }
 
-    /** What is on its way arrives, and is acted on. */
+    /** Runs until the frames in flight have arrived and been processed. */
     private void letArrive(long electionNs) {
         world.runFor(world.network().lastArrivalNs() - world.nowNs() + 2 * electionNs);
     }
 
-    /** Reads are asked again until they are answered, as long as the same leaders lead. */
+    /** Checks that all reads succeeded, unless a leader changed. */
     private void mustHaveBeenRead(List<Operation> asked, List<Long> terms, String despite) {
         boolean led = isSteady() && terms.equals(terms());
         asked.forEach(operation -> world.expect(
@@ -408,7 +415,10 @@ public final class Liveness {
         }
     }
 
-    /** Commands are applied, and leaders hand over: the last entry of each group is that of a new leader, and no command, when machines sync and logs forget what was synced. */
+    /**
+     * Applies commands and then transfers leaderships, so that each log ends in a no-op when state machines sync and
+     * logs are compacted.
+     */
     private void handOver(long electionNs) {
         converge(electionNs);
         for (SimHost host : core) {
@@ -429,7 +439,7 @@ public final class Liveness {
         return behind.isEmpty() ? voters.firstKey() : behind.firstKey();
     }
 
-    /** Power fails everywhere at once: what was durable is enough to go on from. */
+    /** Cuts the power of all hosts at once. The durable state must be enough to continue. */
     private void reboot(long electionNs) {
         core.forEach(SimHost::crash);
         core.forEach(SimHost::start);
@@ -456,7 +466,7 @@ public final class Liveness {
         }
     }
 
-    /** Machines of one host lose their data: where the log has forgotten what they would ask for, they are not started as if they were whole. */
+    /** Deletes one host's state machine data. A replica whose log was compacted must then refuse to start. */
     private void loseMachines() {
         SimHost host = core.get(0);
         List<Long> forgetful = nodeOf(host).info().groups().stream()
@@ -473,7 +483,7 @@ public final class Liveness {
         }
     }
 
-    /** Nothing is asked any more: no term may change, and nobody stops knowing the leader, not even by a pause of all. */
+    /** Checks that idle groups keep their terms and leaders, even across a pause of all hosts. */
     private void quiet(long electionNs) {
         List<Long> terms = terms();
         world.runFor(TIMEOUTS_OF_QUIET * electionNs);
@@ -490,7 +500,7 @@ public final class Liveness {
                 "a pause of all starts elections: terms " + terms + ", then " + terms());
     }
 
-    /** A host that leads nothing is cut off for a while and comes back: no leader may fall for that (thesis §9.6). */
+    /** Isolates a host without leaderships, then reconnects it. That must not depose any leader (thesis §9.6). */
     private void rejoin(long electionNs) {
         for (SimHost host : core) {
             List<SimHost> others = new ArrayList<>(core);

@@ -35,22 +35,22 @@ import java.util.stream.LongStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** The end of a run notices a core that does not come together, one that is not quiet, and one that holds something back. */
+/** The recovery phase detects a core that does not converge, holds needless elections, or leaks. */
 class LivenessTest {
     private static final long MS = 1_000_000;
     private static final Shape SHAPE =
             Shape.plain().with(Setting.HOSTS, 5).with(Setting.VOTERS, 5).with(Setting.EVENTS, 2_000);
-    /** So long after the first question of peace, all of it is asked, and the time begins in which nothing may change. */
+    /** The time from the recovery phase's first request to the start of its idle check. */
     private static final long QUIET_AFTER_MS = 25_700;
-    /** So long after it, every host has shown that it serves, and none was asked yet whether it is ready. */
+    /** By this time every host has served a request, and the ready check has not begun. */
     private static final long SERVED_AFTER_MS = 100;
-    /** What no machine can answer. */
+    /** A query that no state machine can answer. */
     private static final Object NO_QUESTION = "nothing";
 
     private static final BiFunction<World, Long, Operation> USUAL_LOOK = new KvWorkload()::look;
-    /** Elections so slow that hosts may be far apart. */
+    /** An election timeout that is long enough for the high-latency check. */
     private static final Shape PATIENT = SHAPE.with(Setting.ELECTION_MS, 1_000);
-    /** The first seed in which no host is given up when peace comes. */
+    /** The first seed whose core includes all hosts. */
     private static final long SEED = LongStream.iterate(1, seed -> seed + 1)
             .filter(LivenessTest::givesNoHostUp)
             .findFirst()
@@ -67,7 +67,7 @@ class LivenessTest {
         return allAreUp.get();
     }
 
-    /** Runs it; something is done in peace, when the first question of peace has been answered. */
+    /** Runs a simulation, and calls {@code inPeace} at the recovery phase's first request. */
     private static RunReport run(Consumer<World> inPeace) {
         return run(inPeace, USUAL_LOOK);
     }
@@ -115,7 +115,7 @@ class LivenessTest {
         }
     }
 
-    /** All hosts are apart from now on. */
+    /** Keeps all hosts isolated from now on. */
     private static void keepApart(World world) {
         for (int host = 1; host <= 5; host++) {
             world.network().split(1L << (host - 1), world.nowNs() + 100 * MS);
@@ -123,7 +123,7 @@ class LivenessTest {
         world.after(50 * MS, () -> keepApart(world));
     }
 
-    /** The leader of the group is alone for a while. */
+    /** Isolates the group's leader for a while. */
     private static void isolateLeader(World world) {
         NodeHost any = world.hosts().stream()
                 .map(SimHost::node)
@@ -134,7 +134,7 @@ class LivenessTest {
         world.network().split(1L << leader, world.nowNs() + 1_500 * MS);
     }
 
-    /** Does something as soon as something else is so. */
+    /** Runs an action as soon as a condition holds. */
     private static void when(World world, Predicate<World> isSo, Consumer<World> then) {
         if (isSo.test(world)) {
             then.accept(world);
@@ -157,13 +157,13 @@ class LivenessTest {
                 .anyMatch(host -> world.network().link(1, host).isCut(world.nowNs()));
     }
 
-    /** The usual until each host was looked at once, then others: these come with a short cut. */
+    /** Uses the usual read once per host, then {@code later}, whose reads coincide with the short cut. */
     private static BiFunction<World, Long, Operation> looks(BiFunction<World, Long, Operation> later) {
         AtomicInteger looks = new AtomicInteger();
         return (world, group) -> (looks.incrementAndGet() > 5 ? later : USUAL_LOOK).apply(world, group);
     }
 
-    /** Nothing is committed any more, and the leader of the first group has no reason to resign: whoever asks it for something waits. */
+    /** Blocks commits without making the first group's leader step down, so that its requests wait. */
     private static void hangFollowers(World world) {
         String leader = Objects.requireNonNull(world.host(1).node()).leader(1).hostId();
         for (SimHost host : world.hosts()) {
@@ -260,7 +260,7 @@ class LivenessTest {
                 " comes back: terms");
     }
 
-    /** The machine has its data elsewhere: it starts although its disk was lost. */
+    /** The state machine keeps its data elsewhere, and so starts although its disk was lost. */
     @Test
     void aMachineThatStartsWithoutItsDataIsNoticed() {
         Map<Long, MachineDisk> elsewhere = new TreeMap<>();

@@ -7,9 +7,12 @@ import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
 import java.util.List;
 
-/** Logs forget what every member has and their own machines have synced, and have still forgotten it when the power fails ({@link Invariant#BOUNDED}). */
+/**
+ * Logs are compacted up to what every member has and the local state machine has synced. The compaction survives a
+ * power failure ({@link Invariant#BOUNDED}).
+ */
 final class LogsForget implements Trial {
-    /** Leaders tell how far all have come, machines sync one after another, logs forget: a few rounds of five seconds. */
+    /** Match index broadcasts, syncs and compactions take a few rounds of five seconds. */
     private static final long FORGOTTEN_NS = 30_000_000_000L;
 
     @Override

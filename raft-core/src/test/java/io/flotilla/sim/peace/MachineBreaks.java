@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Whoever waits at a replica whose machine throws is told at once: for an update, for a read behind it, or for another leader ({@link Invariant#CALLS_END}). */
+/**
+ * When a state machine throws, its replica's pending updates, reads and leadership transfers complete at once ({@link
+ * Invariant#CALLS_END}).
+ */
 final class MachineBreaks implements Trial {
     private static final long MENDED_NS = 2_000_000_000L;
 
@@ -30,7 +33,7 @@ final class MachineBreaks implements Trial {
         });
         CompletableFuture<?> transfer = handedOver.get();
         if (transfer == null) {
-            return; // the first update was refused, and the machine never called
+            return; // the first update was rejected, so the state machine was never called
         }
         world.runFor(toldNs);
         asked.forEach(operation -> world.expect(

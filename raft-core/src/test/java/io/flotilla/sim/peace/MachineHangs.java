@@ -11,11 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An update or a lookup that takes long holds up nobody but who waits for it, and that no longer than asked (J22): callers are told at their deadlines, other groups are served, and
- * a stop of the replica ends when the machine has returned and is closed.
+ * A slow update or lookup delays only its own group's callers, and only until their deadlines. Other groups are
+ * served. A stop of the replica completes once the state machine has returned and is closed.
  */
 final class MachineHangs implements Trial {
-    /** Until its thread is certainly replaced: the engine looks for such code every second. */
+    /** The time by which its thread is certainly replaced. The engine checks for stuck calls every second. */
     static final long REPLACED_NS = 2 * 1_000_000L * Shape.STUCK_MS;
 
     @Override
@@ -23,7 +23,7 @@ final class MachineHangs implements Trial {
         long group = peace.anyGroup();
         SimHost host = peace.leaderOf(group);
         if (host == null || world.shape().is(Setting.APPLY_WITH_STEP)) {
-            return; // machines that run in the protocol's own turns have promised to return at once
+            return; // state machines that run on a step worker must not block
         }
         MachineCall call = world.numbers().chance(50) ? MachineCall.UPDATE : MachineCall.LOOKUP;
         host.machines().beforeNext(call, group, () -> hang(world, peace, host, group));
@@ -40,7 +40,7 @@ final class MachineHangs implements Trial {
                 Invariant.BOUNDED,
                 host + " says that the machine of group " + group + " hangs, which has returned");
         if (world.numbers().chance(50)) {
-            host.close(); // also the threads that were replaced have ended
+            host.close(); // checks that the replaced threads have ended too
             host.start();
             peace.converge();
         }

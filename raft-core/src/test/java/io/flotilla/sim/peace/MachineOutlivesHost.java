@@ -5,7 +5,7 @@ import io.flotilla.sim.World;
 import io.flotilla.sim.work.MachineCall;
 import java.util.ArrayList;
 
-/** A host closes although a machine of it does not return, and tells whoever waits for that (J22). */
+/** A host closes although one of its state machines does not return, and completes the requests that wait for it. */
 final class MachineOutlivesHost implements Trial {
     @Override
     public void run(World world, Liveness peace) {

@@ -10,7 +10,7 @@ import io.flotilla.sim.work.Operation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a machine throws when it is read, closed or opened is told to who asked for that, and costs nobody else anything (H1). */
+/** An exception from a state machine's lookup, close or open affects only the caller of that operation. */
 final class MachineProtests implements Trial {
     @Override
     public void run(World world, Liveness peace) {
@@ -49,7 +49,7 @@ final class MachineProtests implements Trial {
         peace.converge();
     }
 
-    /** Reads what is there, and is told that the lookup threw. */
+    /** Whether a stale read fails with the lookup's exception. */
     private static boolean fails(SimHost host, NodeHost node, long group) {
         host.machines().failNext(MachineCall.LOOKUP, group);
         try {

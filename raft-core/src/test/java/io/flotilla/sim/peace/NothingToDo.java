@@ -3,9 +3,9 @@ package io.flotilla.sim.peace;
 import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
 
-/** Where nobody asks anything, no disk has anything to do: neither logs nor machines write what is written ({@link Invariant#NO_VAIN_WORK}). */
+/** Without requests, neither logs nor state machines access their disks ({@link Invariant#NO_VAIN_WORK}). */
 final class NothingToDo implements Trial {
-    /** Logs are compacted, and machines synced, every few seconds if there is a reason; the last of them comes from what was asked before. */
+    /** Long enough for the compactions and syncs of earlier requests, which run every few seconds. */
     private static final long SETTLED_NS = 12_000_000_000L;
 
     private static final long IDLE_NS = 6_000_000_000L;

@@ -4,9 +4,12 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 import java.util.ArrayList;
 
-/** Answers to what a process asked that is gone are no answers to what the next one asks (H3): a leader with a slow disk gives them late. */
+/**
+ * A restarted process must not match late responses for its predecessor to its own requests. A leader with a slow disk
+ * sends such responses.
+ */
 final class ProcessBeginsAnew implements Trial {
-    /** Less than the time after which a store costs its host the leaderships. */
+    /** Shorter than the stall after which a host gives up its leaderships. */
     private static final long STALL_NS = 3_500_000_000L;
     /** Enough to connect again. */
     private static final long CONNECTED_NS = 200_000_000L;

@@ -7,7 +7,9 @@ import io.flotilla.sim.work.Operation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Who reads right after a write, on a host that does not know of it yet, is answered once that has applied it: nobody else needs to ask (E9). */
+/**
+ * A read right after a write completes on a lagging host once that has applied the write, without any further traffic.
+ */
 final class ReadsFollowWrites implements Trial {
     private static final int WRITES = 3;
 

@@ -7,10 +7,13 @@ import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
 
-/** What machines in memory hold is saved on demand, logs forget it, and the replicas go on from there when the power has failed ({@link Invariant#BOUNDED}). */
+/**
+ * A requested snapshot of an in-memory state machine compacts its log, and the replica recovers from it after a power
+ * failure ({@link Invariant#BOUNDED}).
+ */
 final class SavesShortenLogs implements Trial {
     private static final long SAVED_NS = 20_000_000_000L;
-    /** Leaders tell how far all have come: a few rounds of five seconds. */
+    /** Match index broadcasts take a few rounds of five seconds. */
     private static final long FORGOTTEN_NS = 30_000_000_000L;
 
     @Override

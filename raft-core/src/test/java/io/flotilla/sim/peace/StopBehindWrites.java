@@ -8,13 +8,13 @@ import io.flotilla.testkit.InMemoryDisk.FailedSave;
 import java.util.ArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A replica that is stopped while writes are under way and gathered has stopped when all it wrote is durable, or when its store fails (J22). */
+/** A stop with writes in flight completes once they are all durable, or the store has failed. */
 final class StopBehindWrites implements Trial {
-    /** More than a worker hands over before the first is durable. */
+    /** More than a worker submits before the first is durable. */
     private static final int WRITES = 5;
 
     private static final long STALL_NS = 1_000_000_000L;
-    /** Until the process is started again whose store failed. */
+    /** The delay until the process with the failed store restarts. */
     private static final long MENDED_NS = 3_000_000_000L;
 
     @Override

@@ -7,12 +7,12 @@ import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
 import java.util.Map;
 
-/** {@link Invariant#BOUNDED}: proposals that are not applied hold no more than the limits say, of all groups together and of the host. */
+/** {@link Invariant#BOUNDED}: unapplied proposals stay within the memory limits of the groups and of the host. */
 public final class Bounds {
     private Bounds() {}
 
     public static void check(World world, SimHost host, NodeHost node) {
-        // Hosts tell what they hold as it was a second ago: of a group that they had then.
+        // Gauges can be a second old, and so can include a group that the host has since left.
         long groups = world.shape().changesMembers()
                 ? world.shape().get(Setting.GROUPS)
                 : host.groups().size();

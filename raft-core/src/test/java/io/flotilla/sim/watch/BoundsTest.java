@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** More bytes than the limits allow are noticed, of the groups and of the host, and fewer are not. */
+/** The checker detects exactly the excesses of the group and host limits. */
 class BoundsTest {
     private static final long MS = 1_000_000;
     private static final int BYTES = 100_000;

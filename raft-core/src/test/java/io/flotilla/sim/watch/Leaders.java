@@ -12,26 +12,27 @@ import io.flotilla.sim.check.ReplicaFacts;
 import java.util.Set;
 
 /**
- * {@link Invariant#NO_VAIN_WORK}: who cannot lead does not go on saying that it does. Not one that no quorum can have been heard by for a few election timeouts (thesis §6.2), nor one whose
- * log store has failed, or has owed an answer for much longer than the engine's patience while others could lead. Hosts whose threads were paused or slow lately are not judged: their time stood still.
+ * {@link Invariant#NO_VAIN_WORK}: a leader that cannot work must step down. That applies if it has had no contact with
+ * a quorum for a few election timeouts (thesis §6.2), if its log store has failed, or if that has stalled for much
+ * longer than the engine's timeout while others could lead. Hosts that were recently paused or slow are exempt.
  */
 final class Leaders {
     private static final long TIMEOUTS = 5;
     private static final long SLACK_NS = 2_000_000_000L;
-    /** The engine gives a store five seconds, and looks every second. */
+    /** The engine's stall timeout is five seconds, and is checked every second. */
     private static final long STORE_PATIENCE_NS = 10_000_000_000L;
 
-    /** So long after its log store failed a host knows it. */
+    /** A host notices a failure of its log store within this time. */
     private static final long FAILURE_NS = 500_000_000L;
 
     private Leaders() {}
 
     /**
-     * For how long who leads may not have noticed it.
+     * The time that a leader has to notice each problem.
      *
-     * @param silenceNs nobody is heard
-     * @param hangNs the log store owes an answer
-     * @param failureNs the log store has failed
+     * @param silenceNs no contact with a quorum
+     * @param hangNs a stalled log store
+     * @param failureNs a failed log store
      */
     record Patience(long silenceNs, long hangNs, long failureNs) {
         static Patience of(Shape shape) {
@@ -44,7 +45,7 @@ final class Leaders {
         check(world, host, node, Patience.of(world.shape()));
     }
 
-    /** As {@link #check(World, SimHost, NodeHost)}, with another patience. */
+    /** As {@link #check(World, SimHost, NodeHost)}, with other timeouts. */
     static void check(World world, SimHost host, NodeHost node, Patience patience) {
         long sinceNs = world.nowNs() - patience.silenceNs();
         boolean hangs = host.storeOwesNs() > patience.hangNs();
@@ -71,7 +72,7 @@ final class Leaders {
         }
     }
 
-    /** True if each of the others has all that is committed, is in touch, and lacks nothing itself. */
+    /** Whether all other voters have the committed log, are connected and are healthy. */
     private static boolean couldOthersLead(World world, SimHost host, long group, long sinceNs) {
         GroupFacts facts = world.facts().group(group);
         boolean others = false;
@@ -98,7 +99,7 @@ final class Leaders {
         GroupFacts facts = world.facts().group(group);
         ReplicaFacts leader = facts.on(host.index());
         if (leader == null) {
-            return true; // removed, as its host has just written down
+            return true; // its host has just persisted its removal
         }
         return facts.members(leader.disk(), leader.disk().last()).stayingAgree(member -> {
             SimHost other = world.hosts().get(facts.hostOf(member));

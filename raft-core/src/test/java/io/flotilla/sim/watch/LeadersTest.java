@@ -21,11 +21,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A leader that cannot lead is noticed: one that nobody can have been heard by, and one whose log store has failed, or hangs. One that leads rightly is left alone. */
+/** The checker detects a leader without a quorum or with a failed or hung log store, and accepts a healthy one. */
 class LeadersTest {
     private static final long MS = 1_000_000;
     private static final Patience USUAL = Patience.of(Shape.plain());
-    /** The engine bears a store that hangs for longer. */
+    /** Shorter than the engine's stall timeout. */
     private static final long HANGS_NS = 3_000 * MS;
 
     private final World world = World.still(Shape.plain());
@@ -82,7 +82,7 @@ class LeadersTest {
         leader.disk().failNextSave(FailedSave.LOST, 60_000 * MS);
         propose(leader);
         while (leader.disk().failedNs() < 0 && world.step()) {
-            // it leads until it hears of it
+            // it leads until it notices the failure
         }
         assertThatCode(check(leader, USUAL)).doesNotThrowAnyException();
         assertThatThrownBy(check(leader, new Patience(USUAL.silenceNs(), USUAL.hangNs(), -1)))

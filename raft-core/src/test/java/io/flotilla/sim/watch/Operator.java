@@ -15,23 +15,25 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Looks after one host: twice a second it judges what the host says of itself, and mends what is quarantined, for nothing here stays broken. A replica whose
- * machine threw must say so, stop as any other, and not start again before it is resumed: that is done at once, so that it begins anew in this process, or in the next, in
- * which it must still be out. A host whose log store failed must still answer what it is asked for.
+ * The simulated operator of one host. Twice a second it checks the host's status, and resumes quarantined replicas.
+ *
+ * <p>A replica whose state machine threw must report that, must stop normally, and must not restart before it is
+ * resumed. It is resumed either in the same process, or in the next one, where it must still be quarantined. A host
+ * whose log store has failed must still complete its requests.
  */
 public final class Operator {
     private static final long BETWEEN_LOOKS_NS = 500_000_000;
-    /** A stop where nothing is in the way takes less; so does saying, durably, that a replica is out. */
+    /** An undisturbed stop takes less than this, and so does persisting a quarantine. */
     private static final long SETTLES_WITHIN_NS = 500_000_000;
 
     private final World world;
     private final SimHost host;
-    /** Groups whose machine threw in this life. */
+    /** Groups whose state machine threw in this process. */
     private final Set<Long> threw = new TreeSet<>();
-    /** In this life, a replica was stopped after the log store had failed. */
+    /** Whether this process has stopped a replica after its log store failed. */
     private boolean stoppedOnFailedStore;
 
-    /** By group: the replica that is recorded as quarantined, and that nobody has resumed. 0 if its id is unknown. */
+    /** By group, the replica that is durably quarantined and not yet resumed; 0 if its id is unknown. */
     private final Map<Long, Long> recorded = new TreeMap<>();
 
     private boolean resumesInPlace = true;
@@ -58,7 +60,7 @@ public final class Operator {
         }
     }
 
-    /** From now on a replica whose machine threw stays out until its process ends. */
+    /** From now on, a replica whose state machine threw stays quarantined until its process ends. */
     void neverResumeInPlace() {
         resumesInPlace = false;
     }
@@ -97,7 +99,7 @@ public final class Operator {
             return;
         }
         if (info.role().equals("removed")) {
-            restart(node, group); // to be a member again, if its group wants it
+            restart(node, group); // so that it can rejoin if it is invited
             return;
         }
         if (!out || threw.contains(group)) {
@@ -126,7 +128,7 @@ public final class Operator {
                 }));
     }
 
-    /** Its machine of a group has just thrown; after {@code delayNs} the replica is stopped. */
+    /** A group's state machine has just thrown. Stops the replica after {@code delayNs}. */
     public void onMachineThrew(long group, long delayNs) {
         threw.add(group);
         long replica = host.replicaOf(group);
@@ -162,7 +164,9 @@ public final class Operator {
         });
     }
 
-    /** A replica that failed and has stopped begins anew while its process goes on. One whose machine failed to sync is refused. */
+    /**
+     * Resumes and restarts a failed replica in the same process. That is refused if its state machine failed to sync.
+     */
     private void resumeInPlace(NodeHost node, long group) {
         CompletableFuture<?> resumed;
         try {

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Whoever looks after a host notices a replica that takes no part and has no reason, and one that takes part although its machine threw. */
+/** The operator detects a quarantine without a cause, and a replica that stays active after its state machine threw. */
 class OperatorTest {
     private static final long MS = 1_000_000;
     private static final long GROUP = 1;
-    /** So long after its machine threw a process is started again; half of it is over when the replica is stopped. */
+    /** The delay from the exception to the process restart. The replica is stopped after half of it. */
     private static final long RESTART_NS = 4_000 * MS;
 
     private final World world = World.still(Shape.plain());
@@ -45,7 +45,7 @@ class OperatorTest {
         return Objects.requireNonNull(host.node());
     }
 
-    /** The machine throws at a command that is right, and was told to. */
+    /** Makes the state machine throw at a valid command. */
     private void failMachine() {
         KvWorkload workload = new KvWorkload();
         host.machines().failNextUpdate(GROUP, RESTART_NS);
@@ -70,7 +70,7 @@ class OperatorTest {
 
     @Test
     void aQuarantineWithoutAReasonIsNoticed() {
-        byte[] noCommand = {1}; // at which every machine throws
+        byte[] noCommand = {1}; // every state machine throws at this
         Operation operation = Operation.propose(GROUP, noCommand, "nonsense");
         operation.ask(host);
         world.checkers().onCall(world.facts().group(GROUP), operation);

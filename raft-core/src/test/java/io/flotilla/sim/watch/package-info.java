@@ -1,4 +1,4 @@
-/** What each host of a simulation is asked for while it runs: an operator looks after it, and judges what it says of itself. */
+/** Periodic checks of each running host's status, by a simulated operator. */
 @NullMarked
 package io.flotilla.sim.watch;
 
