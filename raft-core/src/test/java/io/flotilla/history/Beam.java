@@ -9,30 +9,34 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for an order with a few configurations at a time, those that look best. Where none leads on it turns back, to before the step that
- * found no place, goes on with more of them, and with that step first in mind. What it finds is an order; that it finds none proves nothing.
+ * A beam search for a linearization, which keeps only the best few configurations. At a dead end it backtracks to
+ * before the step that could not be placed, widens the beam, and favours that step. A result is a valid order; a
+ * failure proves nothing.
  */
 final class Beam {
     private static final int WIDTH = 12;
-    /** Of one state only one of so many is kept, as long as there are others: those of one state often fail together. */
+    /**
+     * One state gets at most the beam's width divided by this, if there are others, because configurations of one
+     * state often fail together.
+     */
     private static final int STATES = 4;
 
     private static final int MOST_WIDTH = 1_000;
-    /** A configuration is remembered at each of so many events. */
+    /** The events between checkpoints. */
     private static final int EACH = 25;
-    /** How far it turns back at least, the first time. */
+    /** The minimum distance of the first backtrack, in events. */
     private static final int BACK = 60;
 
     private static final int MOST_BACK = 2_000;
-    /** It is as wide as it became until it is so far beyond where it turned back. */
+    /** The beam stays widened until it is this many events past the dead end. */
     private static final int BEYOND = 20;
 
     private static final int POINTS = 4;
-    /** So often it turns back without getting further before it looks at all the ways. */
+    /** After this many backtracks without progress, it considers all moves. */
     private static final int THOROUGH = 3;
 
     private static final int WEIGHT = 100;
-    /** So often it turns back without getting further before somebody else has a turn. */
+    /** After this many backtracks without progress, {@link #run} returns, so that the relaxation can run. */
     private static final int PATIENCE = 3;
 
     private final Frontier frontier;
@@ -51,7 +55,7 @@ final class Beam {
         frontier.moves().setThorough(false);
     }
 
-    /** Goes on until an order is found, or so many points were looked at, or it seems that there is none. */
+    /** Runs until it finds an order, uses up the budget of search nodes, or stops making progress. */
     Outcome run(long budget) {
         int turned = 0;
         while (!frontier.isAtEnd()) {
@@ -79,12 +83,12 @@ final class Beam {
         return Outcome.FOUND;
     }
 
-    /** An order of what could be ordered. */
+    /** The order of the events processed so far. */
     List<Operation> order() {
         return Trace.order(frontier.here().get(0).trace());
     }
 
-    /** The event that it did not get beyond, if it turned back; otherwise {@link LinearizabilityChecker#UNKNOWN}. */
+    /** The history line of the furthest dead end; {@link LinearizabilityChecker#UNKNOWN} if there was none. */
     int reached() {
         return reached;
     }
@@ -94,12 +98,12 @@ final class Beam {
         return deadAt;
     }
 
-    /** An order of what was known before that event. */
+    /** An order of the history before that event. */
     List<Operation> before() {
         return Trace.order(before);
     }
 
-    /** Points that were looked at, a measure of the work. */
+    /** The search nodes visited so far. */
     long explored() {
         return frontier.moves().explored();
     }

@@ -5,10 +5,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A set of configurations without those that others in it dominate. */
+/** A set of configurations that drops the dominated ones. */
 final class BestOf {
     private final Window window;
-    /** By state and certain cas: different ones may share an entry. */
+    /** By a hash of the state and the placed certain CAS steps. Hashes may collide. */
     private final Map<Integer, List<Branch>> alike = new HashMap<>();
 
     private int size;
@@ -17,7 +17,7 @@ final class BestOf {
         this.window = window;
     }
 
-    /** False if another one is as good. */
+    /** Adds a configuration. Returns false if another one dominates it. */
     boolean add(Branch added) {
         List<Branch> same = alike.computeIfAbsent(window.swapsHash(added), hash -> new ArrayList<>(2));
         for (int i = 0; i < same.size(); i++) {

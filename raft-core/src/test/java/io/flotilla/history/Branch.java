@@ -3,13 +3,13 @@ package io.flotilla.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where an order of the steps so far may have led.
+ * A configuration: one possible outcome of ordering the steps so far.
  *
  * @param state of the key
  * @param boundary the event at which the latest SET was placed; 0 if none was
- * @param used by slot, of the steps under way: those that are placed
- * @param free those that need not be placed any more, but may be, unless they are: it stands for several configurations that differ in them
- * @param trace how it came about
+ * @param used by slot, the pending steps that are placed
+ * @param free the steps that may count as placed or not, because this configuration merges several that differ in them
+ * @param trace the steps that led here
  */
 @SuppressWarnings("ArrayRecordComponent") // compared by Window
 record Branch(
@@ -22,17 +22,17 @@ record Branch(
         return (used[slot / Long.SIZE] & (1L << slot)) != 0;
     }
 
-    /** True if it need not be placed any more. */
+    /** Whether the step is placed or free. */
     boolean isDone(int slot) {
         return ((used[slot / Long.SIZE] | free[slot / Long.SIZE]) & (1L << slot)) != 0;
     }
 
-    /** Those that are placed, and one more. */
+    /** The placed steps, plus this slot. */
     long[] usedAnd(int slot) {
         return with(used, slot, true);
     }
 
-    /** The same when the step of that slot is not under way any more. */
+    /** Returns a copy with the slot cleared, for when its step has returned. */
     Branch without(int slot) {
         return new Branch(state, boundary, with(used, slot, false), with(free, slot, false), trace);
     }

@@ -10,8 +10,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The command {@code examples/check-history FILE}. Exit code 0 and {@code linearizable}; 1 and the first key that is not, with an
- * explanation; 2, on standard error, for a file that is no history or cannot be read.
+ * The command {@code examples/check-history FILE}. It exits with 0 and prints {@code linearizable}, or with 1 and an
+ * explanation of the first key that is not. It exits with 2 and a message on standard error if the file is malformed
+ * or unreadable.
  */
 public final class CheckHistory {
     private static final int LINEARIZABLE = 0;

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The command's exit codes and words. */
+/** The command's exit codes and output. */
 class CheckHistoryTest {
     private static final String WRITE =
             "{\"process\":1,\"type\":\"invoke\",\"f\":\"write\",\"key\":\"%s\",\"value\":\"a\",\"time\":1}\n";

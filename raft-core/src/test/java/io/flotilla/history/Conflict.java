@@ -10,28 +10,29 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the operations that contradict each other. The end of an operation is taken away (it becomes unknown: a read then says nothing, a
- * write may happen at any time or never), and if there is still no order, it had nothing to do with the contradiction. What cannot
- * be taken away is the answer. What is most likely to be beside the point is tried first: what others saw, what has no part in the value that the
- * breaking operation met, all but the latest, those that do the same; then many at once, then fewer (Zeller and Hildebrandt,
- * "Simplifying failure-inducing input").
+ * Finds a small set of operations that contradict each other, by delta debugging (Zeller and Hildebrandt, "Simplifying
+ * failure-inducing input"). It weakens operations to an unknown outcome: a read then constrains nothing, and a write
+ * may happen at any time or never. If there is still no order, they were irrelevant. The rest is the result.
+ *
+ * <p>It first tries the operations that are most likely irrelevant: other reads, those unrelated to the value that the
+ * breaking operation saw, all but the latest, and groups of equal ones. Then it tries chunks of decreasing size.
  */
 final class Conflict {
-    /** So many of the latest operations are tried alone first: a contradiction seldom goes back far. */
+    /** This many of the latest operations are tried alone first, because a contradiction seldom reaches far back. */
     private static final int FIRST_KEPT = 8;
 
-    /** Points that one question may cost; where that is too few an operation stays that might have been left out. */
+    /** The budget of one check, in search nodes. If it runs out, an operation stays that may be irrelevant. */
     private static final long QUESTION = 2_000;
-    /** What all of them may cost, about a third of a second. */
+    /** The budget of all checks: about a third of a second. */
     private static final long ALL_QUESTIONS = 150_000;
 
     private static final int WIDTH = 50;
-    /** Of so many kinds of operations each is tried as a whole. */
+    /** Equal operations are tried as groups only if there are at most this many groups. */
     private static final int FEW_KINDS = 100;
 
     private final List<Operation> operations;
     private final Operation breaking;
-    /** True if a few operations contradict each other, so that nothing has to be counted. */
+    /** Whether {@link Sweep} finds the contradiction, so that {@link Growth} is not needed. */
     private final boolean few;
 
     private long left = ALL_QUESTIONS;
@@ -42,7 +43,7 @@ final class Conflict {
         few = Plan.of(operations).sweptAt() != Operation.NEVER;
     }
 
-    /** Of operations that cannot be ordered, a few that cannot either; {@code breaking} is one of them. */
+    /** Reduces operations that cannot be ordered to a few that cannot either, including {@code breaking}. */
     static List<Operation> among(List<Operation> operations, Operation breaking) {
         Conflict conflict = new Conflict(operations, breaking);
         conflict.reduce();
@@ -79,7 +80,7 @@ final class Conflict {
         }
     }
 
-    /** True if it may have had a part in what the breaking operation met. */
+    /** Whether it may have contributed to the value that the breaking operation saw. */
     private boolean isRelated(Operation operation) {
         Object met = met(breaking);
         Object brought = operation.argument() instanceof Event.Swap swap ? swap.to() : operation.argument();
@@ -93,7 +94,7 @@ final class Conflict {
         return operation.argument() instanceof Event.Swap swap ? swap.from() : operation.result();
     }
 
-    /** Where those are that can be taken away still. */
+    /** The positions of the matching operations that can still be weakened. */
     private List<Integer> places(Predicate<Operation> wanted) {
         List<Integer> places = new ArrayList<>();
         for (int i = 0; i < operations.size(); i++) {
@@ -112,7 +113,7 @@ final class Conflict {
         }
     }
 
-    /** Takes these away if there is still no order; true if so. */
+    /** Weakens these operations if there is still no order without them, and returns whether it did. */
     private boolean takeAway(List<Integer> chosen) {
         if (left <= 0 || chosen.isEmpty()) {
             return false;
@@ -126,7 +127,7 @@ final class Conflict {
         return contradict;
     }
 
-    /** True if no order explains them, and that is found within the budget. */
+    /** Whether it is proven within the budget that no order explains them. */
     private boolean isRefuted(List<Operation> some) {
         left -= some.size();
         Plan plan = Plan.of(some);

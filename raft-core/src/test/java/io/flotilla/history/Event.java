@@ -5,12 +5,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * One line of a history.
  *
- * @param process who asks; one operation at a time, unless the last one's outcome is unknown
- * @param type what happened
- * @param function what is asked for; an end repeats it
- * @param key text or a {@link Long}; an end repeats it
+ * @param process the client; it has one operation at a time, unless the last one's outcome is unknown
+ * @param type an invocation or a kind of completion
+ * @param function the kind of operation; a completion repeats it
+ * @param key text or a {@link Long}; a completion repeats it
  * @param value text, a {@link Long}, a {@link Swap} or null; see {@link HistoryBuilder}
- * @param timeNs when, on a clock that does not run backwards
+ * @param timeNs the time on a monotonic clock
  */
 public record Event(
         long process,

@@ -3,15 +3,15 @@ package io.flotilla.history;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What can happen to an operation. */
+/** The kinds of event, as in Jepsen. */
 public enum EventType {
-    /** It begins. */
+    /** The operation is invoked. */
     INVOKE,
-    /** It ends, and has happened. */
+    /** The operation has taken effect. */
     OK,
-    /** It ends, and has not happened; of a cas: the value was another one at its moment. */
+    /** The operation had no effect. For a cas, the key held another value. */
     FAIL,
-    /** It ends for its process, and nobody knows: it may happen at any time after its beginning, or never. */
+    /** The outcome is unknown: the operation may take effect at any time after its invocation, or never. */
     INFO;
 
     /** As in a history: {@code invoke}, {@code ok}, {@code fail}, {@code info}. */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The checker's dumb twin: tries every order of a few operations, straight from the definition, and remembers nothing. */
+/** A brute-force reference checker: it tries every order of a few operations, straight from the definition. */
 final class EveryOrder {
     private final List<Operation> operations;
 

@@ -4,11 +4,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Why a key is not linearizable: the longest part of its history, from the beginning, that can be ordered; and operations that contradict
- * each other once the next event is there. Any one of them less, and there is no contradiction, whatever the others of the key did.
+ * Why a key is not linearizable: the longest linearizable prefix of its history, and the operations that conflict once
+ * the next event is added. The conflict is minimal, as far as the budget allows: without any one of them there is no
+ * contradiction.
  */
 public final class Explanation {
-    /** Operations of the order that are told. */
+    /** How many operations of the order are printed. */
     private static final int TOLD = 10;
 
     private final Object key;
@@ -45,7 +46,7 @@ public final class Explanation {
         return key;
     }
 
-    /** The operation with whose end no order is left. */
+    /** The operation whose completion makes the history non-linearizable. */
     public Operation breaking() {
         return breaking;
     }
@@ -55,7 +56,7 @@ public final class Explanation {
         return conflict;
     }
 
-    /** In words, over several lines. */
+    /** Describes the conflict, over several lines. */
     @Override
     public String toString() {
         StringBuilder out = new StringBuilder();

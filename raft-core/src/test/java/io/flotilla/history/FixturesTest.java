@@ -36,7 +36,7 @@ class FixturesTest {
                 }));
     }
 
-    /** So a checker that took what is unknown for failed, or for done, would not pass the good ones. */
+    /** A checker that treated unknown outcomes as failures, or as successes, would reject a good history. */
     @Test
     void goodHistoriesTellUnknownFromFailedAndFromDone() throws IOException {
         assertThat(verdicts("good", operation -> ended(operation, End.UNKNOWN, End.FAILED)))
@@ -45,7 +45,10 @@ class FixturesTest {
                 .contains(false);
     }
 
-    /** So a checker that did not look at real time, or at failed cas, or that let what failed happen, would pass a bad one. */
+    /**
+     * A checker that ignored real time or failed cas, or let failed operations take effect, would accept a bad
+     * history.
+     */
     @Test
     void badHistoriesHangOnRealTimeAndOnFailures() throws IOException {
         assertThat(verdicts("bad", FixturesTest::withoutTime)).contains(true);

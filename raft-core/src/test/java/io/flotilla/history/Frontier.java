@@ -10,12 +10,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes through the events of a key and keeps configurations that they may have led to. A step is placed when it returns, and with it what
- * it needs, and nothing else: so the configurations stay few ("just-in-time linearization", Lowe, "Testing for linearizability", §5). Where
- * they are too many, {@link Beam} goes on with some and {@link Relaxation} with fewer that stand for all.
+ * Steps through a key's events, and keeps the configurations that they can lead to. A step is placed only when it
+ * returns, together with the steps that it needs, which keeps the configurations few ("just-in-time linearization",
+ * Lowe, "Testing for linearizability", §5). If there are too many, {@link Beam} keeps a subset, and {@link Relaxation}
+ * merges them.
  */
 final class Frontier {
-    /** What a means that is used up weighs, against how nearly something fails. */
+    /** The weight of {@link Window#cost}, relative to {@link Outlook#tightness}. */
     private static final int MEANS = 10;
 
     private final Plan plan;
@@ -25,20 +26,22 @@ final class Frontier {
     private final Window window;
     private final Moves moves;
     private final Outlook outlook;
-    /** By step: what it weighs to have it still to place; half where the state can become what it needs. */
+    /**
+     * By step, the penalty while it is unplaced. It is halved if the state can become the value that the step needs.
+     */
     private final Map<Integer, Integer> wanted = new LinkedHashMap<>();
 
     private List<Branch> here = new ArrayList<>();
     private int event;
     private int refutedBy;
     private int missed;
-    /** True if that was told by {@link Outlook}, and not by that there is no place. */
+    /** Whether {@link Outlook} predicted the last dead end, as opposed to a failed placement. */
     private boolean foreseen;
 
     /**
-     * A configuration to choose from.
+     * A configuration with its heuristic cost.
      *
-     * @param cost the lower, the better it looks
+     * @param cost lower is better
      */
     record Scored(Branch branch, int cost) {}
 
@@ -84,16 +87,19 @@ final class Frontier {
         return here;
     }
 
-    /** The event by which it is sure that what was dropped leads nowhere: what it misses has returned then. */
+    /**
+     * The history line by which all dropped configurations are refuted: the steps that they miss have returned by
+     * then.
+     */
     int refutedBy() {
         return refutedBy;
     }
 
     /**
-     * The configurations after the next event, without those that cannot lead on; null if that cannot be told within the budget.
+     * The viable configurations after the next event; null if the budget runs out.
      *
-     * @param limit points to look at for one configuration
-     * @param budget points that may have been looked at in all
+     * @param limit the search nodes for one configuration
+     * @param budget the limit on all search nodes so far
      */
     @Nullable
     List<Scored> next(int limit, long budget) {
@@ -126,13 +132,13 @@ final class Frontier {
         return hopeful(best.all());
     }
 
-    /** Goes on with these. */
+    /** Advances to the next event with these configurations. */
     void enter(List<Branch> chosen) {
         here = chosen;
         event++;
     }
 
-    /** Goes back to where the event was the next one. */
+    /** Rewinds so that event {@code to} is the next one. */
     void rewind(int to, List<Branch> branches) {
         window.clear();
         for (event = 0; event < to; event++) {
@@ -147,7 +153,10 @@ final class Frontier {
         here = branches;
     }
 
-    /** Goes to that event, with configurations that stand for all; false if there may be too many. */
+    /**
+     * Starts at that event, with configurations that cover every possible past. Returns false if there may be too
+     * many.
+     */
     boolean begin(int at) {
         rewind(at, List.of(window.beginning()));
         if (at > 0) {
@@ -158,8 +167,8 @@ final class Frontier {
     }
 
     /**
-     * From now on configurations in which that is still to be placed which just found no place look worse. Returns the event to go back to at least: the
-     * invocation of what found none, and where the last was placed of what would bring what it lacks.
+     * Penalizes configurations in which the step that has just failed is unplaced. Returns the latest event to
+     * backtrack to: before that step's invocation, and before the last use of a step that could supply what it lacks.
      */
     int prefer(int weight) {
         wanted.merge(missed, weight, Integer::sum);
@@ -174,7 +183,7 @@ final class Frontier {
         return eventBefore(back);
     }
 
-    /** When the latest of these was placed: at the return of what it was placed for, which is the next to return of all that was placed since. */
+    /** When the last of these steps was placed: at the earliest return among it and the steps placed after it. */
     private static int latestUse(@Nullable Trace last, Set<Step> suppliers) {
         int until = Integer.MAX_VALUE;
         for (Trace each = last; each != null; each = each.before()) {
@@ -186,7 +195,7 @@ final class Frontier {
         return Integer.MAX_VALUE;
     }
 
-    /** The last event before that one of the history, or this one. */
+    /** The last event before that history line, at most the current one. */
     private int eventBefore(int line) {
         int last = event;
         while (last > 0 && lineOf(last) >= line) {

@@ -5,15 +5,15 @@ import org.jspecify.annotations.Nullable;
 
 /** What an operation does to its key, which holds null or one value. */
 public enum Function {
-    /** Says what the key holds. */
+    /** Returns the value. */
     READ,
-    /** Makes the key hold a value. */
+    /** Sets the value. */
     WRITE,
-    /** Makes the key hold a value if it holds another one at that moment; that may be null. */
+    /** Sets the value if it equals an expected one, which may be null. */
     CAS,
-    /** Adds text at the end of what the key holds; null becomes that text. */
+    /** Appends text to the value. Null counts as empty. */
     APPEND,
-    /** Makes the key hold null. */
+    /** Sets the value to null. */
     DELETE;
 
     /** As in a history: {@code read}, {@code write}, {@code cas}, {@code append}, {@code delete}. */

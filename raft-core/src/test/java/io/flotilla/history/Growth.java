@@ -7,14 +7,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What counting characters tells of a key to which texts are only appended. What a look saw has of each character at most what all appends brought
- * that began before the look returned, and at least what those brought that had returned when it began. A value that nobody sees may have been
- * set: nothing that is seen comes after it.
+ * Refutes an append-only key by counting characters. An observed value has each character at most as often as the
+ * appends invoked before the observer returned, and at least as often as those that returned before it was invoked.
+ * Writes of values that nobody observes are allowed, because no observed value can follow one.
  */
 final class Growth {
     private final StateSpace states;
     private final Map<Character, Integer> places = new HashMap<>();
-    /** By event and character: what appends that began earlier brought, and those that returned earlier. */
+    /**
+     * By event and character, the counts from appends that were invoked earlier, and from those that returned earlier.
+     */
     private final int[][] begun;
 
     private final int[][] returned;
@@ -46,7 +48,7 @@ final class Growth {
         }
     }
 
-    /** The event by which it is plain that there is no order; {@link Operation#NEVER} if it is not. */
+    /** The event at which the counts refute the history; {@link Operation#NEVER} if they do not. */
     static int contradictedAt(List<Step> steps, StateSpace states) {
         boolean grows = steps.stream()
                 .allMatch(
@@ -73,7 +75,7 @@ final class Growth {
         return true;
     }
 
-    /** What a look saw; null of other steps. */
+    /** The value that an observer saw; null for other steps. */
     private @Nullable String seen(Step step) {
         if (!step.observes()) {
             return null;

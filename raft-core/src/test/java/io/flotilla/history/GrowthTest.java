@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What is plain from counting characters, where texts are only appended. */
+/** Refutation by counting characters, on append-only keys. */
 class GrowthTest {
     private final List<Event> events = new ArrayList<>();
 

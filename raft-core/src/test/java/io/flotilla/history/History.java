@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What clients asked and were told, by key. Immutable. */
+/** The clients' operations and their results, by key. Immutable. */
 public final class History {
     private final Map<Object, List<Operation>> byKey;
 

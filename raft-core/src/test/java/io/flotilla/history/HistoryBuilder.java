@@ -9,7 +9,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link History} of events, in their order. The rules:
+ * Builds a {@link History} from events in order. The rules:
  *
  * <ul>
  *   <li>A process has one operation at a time. After {@code info} it may go on with another; an operation without an end is unknown too.
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class HistoryBuilder {
     private final List<@Nullable Operation> operations = new ArrayList<>();
     private final List<Event> invocations = new ArrayList<>();
-    /** By process: the place in {@link #operations} of the one that is under way. */
+    /** By process, the position in {@link #operations} of its pending operation. */
     private final Map<Long, Integer> open = new HashMap<>();
     /** By key: true if it is appended to, false if it holds numbers. */
     private final Map<Object, Boolean> appended = new HashMap<>();
@@ -51,7 +51,11 @@ public final class HistoryBuilder {
         }
     }
 
-    /** Adds the next event. @throws IllegalArgumentException if it contradicts those before it or its own function */
+    /**
+     * Adds the next event.
+     *
+     * @throws IllegalArgumentException if it contradicts those before it or its own function
+     */
     public HistoryBuilder add(Event event) {
         try {
             add(event, line + 1);
@@ -61,7 +65,7 @@ public final class HistoryBuilder {
         return this;
     }
 
-    /** What was added so far. */
+    /** Returns the history of the events so far. */
     public History build() {
         List<Operation> all = new ArrayList<>();
         for (int i = 0; i < operations.size(); i++) {

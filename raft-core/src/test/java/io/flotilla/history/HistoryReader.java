@@ -14,11 +14,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a history from JSON lines in UTF-8, strictly: what is not understood is said, with its place, and never skipped. Blank lines are
- * allowed, and so are fields that are not ours (a tool's own remarks).
+ * Strictly parses a history from JSON lines in UTF-8. Malformed input is reported with its position, and never
+ * skipped. Blank lines and unknown fields are allowed.
  */
 public final class HistoryReader {
-    /** Longest line that is taken, in bytes: more is no history but another kind of file. */
+    /** The longest line in bytes. A longer one suggests another kind of file. */
     static final int MAX_LINE_BYTES = 16 << 20;
 
     private static final int BUFFER_BYTES = 1 << 16;
@@ -36,7 +36,7 @@ public final class HistoryReader {
     /**
      * Reads to the end; does not close.
      *
-     * @throws MalformedHistoryException if it is no history, or holds no event: a verdict on nothing would only hide a mistake
+     * @throws MalformedHistoryException if the input is malformed, or has no event: a verdict on an empty history would hide a mistake
      */
     public static History read(InputStream in) throws IOException, MalformedHistoryException {
         HistoryReader reader = new HistoryReader(in);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What is no history is said with its place. */
+/** Malformed histories are reported with their positions. */
 class HistoryReaderTest {
     private static final String FIRST = line(1, "invoke", "write", "\"x\"", "\"a\"", 5) + "\n";
 

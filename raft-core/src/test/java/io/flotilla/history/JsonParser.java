@@ -211,7 +211,7 @@ final class JsonParser {
         }
     }
 
-    /** The next character; NUL, which no rule takes, at the end. */
+    /** The next character; at the end NUL, which matches no rule. */
     private char peek() {
         return at < text.length() ? text.charAt(at) : '\0';
     }

@@ -5,55 +5,57 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a history is linearizable: each key by itself, for linearizability is local (Herlihy and Wing, "Linearizability", theorem 1).
- * Thread safe; a check runs in its caller's thread and can take long for histories made to be hard: the question is NP-complete.
+ * Checks whether a history is linearizable. Each key is checked separately, because linearizability is local (Herlihy
+ * and Wing, "Linearizability", theorem 1). Thread safe. A check runs on the caller's thread, and can take long on
+ * adversarial histories, because the problem is NP-complete.
  */
 public final class LinearizabilityChecker {
 
-    /** For {@link KeyVerdict#brokenAt}. */
+    /** For an event number in a {@link KeyVerdict} that is not known. */
     static final int UNKNOWN = -1;
 
-    /** Configurations that are kept in the first attempt, which decides what is easy. */
+    /** The width of the first attempt, which decides the easy histories. */
     private static final int FIRST_WIDTH = 300;
 
     private static final long FIRST_TURN = 30_000;
 
-    /** Points of the turns after the first; each later one has a quarter more. */
+    /** The search nodes of the first round after that attempt. Each later round has a quarter more. */
     private static final long TURN = 80_000;
-    /** Those of the first turn of the beam, which gives it up where it seems to lead nowhere. */
+    /** The search nodes of the beam's first round. It stops earlier if it makes no progress. */
     private static final long BEAM_FIRST = 250_000;
 
     private static final int RELAXED_WIDTH = 4;
-    /** Where it could not refute it is so many times wider the next time. */
+    /** A relaxation that fails to refute is repeated with this many times the width. */
     private static final int WIDER = 4;
-    /** It begins so many events before the one that the beam did not get beyond, the next time half as many more. */
+    /** A relaxation starts this many events before the beam's dead end, and half as many more on each retry. */
     private static final int BACK = 100;
-    /** And ends so many behind it: what the beam got through can be ordered. */
+    /** It ends this many events after the dead end. */
     private static final int AFTER = 250;
 
     /**
-     * What a check found.
+     * The result of a check.
      *
-     * @param explanation of the first key that is not linearizable; null if every key is
-     * @param undecided keys for which the budget was too small
-     * @param explored configurations that were looked at, a measure of the work
+     * @param explanation of the first key that is not linearizable; null if none was found
+     * @param undecided the number of keys for which the budget was too small
+     * @param explored the search nodes visited
      */
     public record Verdict(@Nullable Explanation explanation, int undecided, long explored) {
-        /** True if every key is. */
+        /** Whether every key is known to be linearizable. */
         public boolean isLinearizable() {
             return explanation == null && undecided == 0;
         }
     }
 
     /**
-     * What a check of one key found.
+     * The result for one key.
      *
-     * @param order of the operations; null if there is none, or none was found
-     * @param decided false if there may be one nevertheless
+     * @param order a linearization; null if none was found
+     * @param decided false if one may exist although none was found
      * @param refutedBy an event by which no order is left; {@link #UNKNOWN} if none is known
-     * @param orderedTo the first event that {@code before} does not explain; {@link #UNKNOWN} if there is no such order
-     * @param before an order of what was known before that event
-     * @param explored points that were looked at
+     * @param orderedTo the first event that {@code before} does not explain; {@link #UNKNOWN} if there is no such
+     *     order
+     * @param before an order of the history before that event
+     * @param explored the search nodes visited
      */
     record KeyVerdict(
             @Nullable Order order,
@@ -72,7 +74,7 @@ public final class LinearizabilityChecker {
         return check(history, Long.MAX_VALUE);
     }
 
-    /** As {@link #check(History)}, giving up on a key after so many configurations. */
+    /** As {@link #check(History)}, but gives up on a key after {@code budget} search nodes. */
     public Verdict check(History history, long budget) {
         int undecided = 0;
         long explored = 0;
@@ -89,8 +91,8 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Checks the operations of one key, in the order of their invocations. What is not plain soon is asked in turns with growing budgets: {@link Beam}
-     * looks for an order, {@link Relaxation} refutes.
+     * Checks one key's operations, given in invocation order. If a first attempt does not decide, two searches
+     * alternate with growing budgets: {@link Beam} looks for an order, and {@link Relaxation} tries to refute.
      */
     static KeyVerdict check(List<Operation> operations, long budget) {
         Plan plan = Plan.of(operations);
@@ -131,7 +133,10 @@ public final class LinearizabilityChecker {
         return new KeyVerdict(null, false, UNKNOWN, beam.reached(), beam.before(), explored);
     }
 
-    /** Of the events around the one that the beam did not get beyond; of all where that one is near the beginning, or nothing can be told so. */
+    /**
+     * A relaxation of the events around the beam's dead end. It covers all events if that is near the start, or if it
+     * cannot start there.
+     */
     private static Relaxation relaxation(Plan plan, int width, int dead, int back) {
         Relaxation around =
                 new Relaxation(plan, width, Math.max(0, dead - back), dead > back ? dead + AFTER : Integer.MAX_VALUE);

@@ -12,7 +12,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 
-/** The checker against its dumb twin, and against registers that really behave. jqwik prints the seed that fails. */
+/**
+ * Tests the checker against the brute-force reference, and on histories of correct registers. jqwik prints the seed
+ * that fails.
+ */
 @Tag("long")
 class LinearizabilityProperties {
     private static final List<Function> ALL = List.of(Function.values());
@@ -44,7 +47,7 @@ class LinearizabilityProperties {
         }
     }
 
-    /** Nor is it decided wrong from the midst of the events on, whatever was before, nor up to somewhere in them. */
+    /** A relaxation of any range of events never refutes a linearizable history. */
     @Property(tries = 4_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void aPartOfTheEventsRefutesNothingThatHasAnOrder(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
@@ -61,7 +64,10 @@ class LinearizabilityProperties {
         }
     }
 
-    /** A register's history is never refuted, and where the beam finds an order it holds: many steps under way, few letters. */
+    /**
+     * A correct register's history is never refuted, and the beam's orders are valid, with high concurrency and few
+     * values.
+     */
     @Property(tries = 300, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void whatARegisterDidIsNotRefuted(@ForAll long seed) {
         SeededRandom random = new SeededRandom(seed);
@@ -102,7 +108,7 @@ class LinearizabilityProperties {
         assertThat(right).isBetween(750L, 2_250L);
     }
 
-    /** Nothing of a conflict can be left out, and what is left out plays no part: both by trying every order. */
+    /** A conflict is sufficient and minimal, as verified by brute force. */
     @Property(tries = 2_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void conflictIsAContradictionAndNoneOfItCanBeSpared(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
@@ -142,7 +148,7 @@ class LinearizabilityProperties {
                 .toList();
     }
 
-    /** What was known before that event. */
+    /** The history as known before that event. */
     private static List<Operation> before(List<Operation> operations, int event) {
         return operations.stream()
                 .filter(operation -> operation.invokedAt() < event)

@@ -20,10 +20,10 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How much the checker has to look at: 1,000 operations on one key by 50 processes, ten outcomes unknown. */
+/** Bounds the checker's work on 1,000 operations on one key, by 50 processes, with ten unknown outcomes. */
 @Tag("long")
 class LinearizabilityWorkTest {
-    /** The costliest shape below takes less than a second for so many. */
+    /** The most expensive shape below visits this many nodes in less than a second. */
     private static final long MOST_EXPLORED = 700_000;
 
     static Stream<Arguments> shapes() {
@@ -48,7 +48,7 @@ class LinearizabilityWorkTest {
                 Arguments.of("everything", List.of(READ, READ, WRITE, CAS, APPEND, DELETE), 0));
     }
 
-    /** A value that is written again and again is never stale. */
+    /** The shapes with unique values. With repeated values, an old one need not be stale. */
     static Stream<Arguments> newValues() {
         return shapes().filter(shape -> shape.get()[2].equals(0));
     }
@@ -64,7 +64,7 @@ class LinearizabilityWorkTest {
         }
     }
 
-    /** The last read finds what an early one found: far too late, for the value was new each time. */
+    /** The last read returns an early read's value, which is stale because values are unique. */
     @ParameterizedTest(name = "{0}")
     @MethodSource("newValues")
     void aStaleReadAmongThemIsFound(String name, List<Function> functions, int values) {
@@ -86,7 +86,7 @@ class LinearizabilityWorkTest {
         assertThat(explanation.conflict()).hasSizeLessThan(6);
     }
 
-    /** A late cas of 26 values that failed is said to have succeeded: once not decided after 20 seconds. */
+    /** A late failed cas, over 26 values, is changed to a success. This was once undecided after 20 seconds. */
     @Test
     void aCasThatCannotHaveSucceededIsFound() {
         var shape = new SimulatedRegister.Shape(1_000, 50, 1, List.of(READ, CAS), 26, 10);
@@ -103,7 +103,10 @@ class LinearizabilityWorkTest {
         assertThat(verdict.explored()).isLessThan(MOST_EXPLORED / 10);
     }
 
-    /** The only append that can make one of two values is there, and many writes of the same letter, which cannot: once these were counted for it. */
+    /**
+     * One append must serve two reads. Writes of the same letter cannot replace it, but were once counted as if they
+     * could.
+     */
     @Test
     void whatStandsBehindAnotherPieceIsNotWritten() {
         List<Event> events = new ArrayList<>();
@@ -123,7 +126,10 @@ class LinearizabilityWorkTest {
         assertThat(verdict.explored()).isLessThan(100);
     }
 
-    /** A late read of few letters finds a value that is gone: once undecided, for what was early used up the points. */
+    /**
+     * A late read over few letters returns an overwritten value. This was once undecided, because the early events
+     * used up the budget.
+     */
     @Test
     void aLateContradictionOfFewLettersIsFound() {
         var shape = new SimulatedRegister.Shape(1_000, 50, 1, List.of(READ, WRITE, APPEND), 5, 10);
@@ -136,7 +142,10 @@ class LinearizabilityWorkTest {
         assertThat(verdict.explored()).isLessThan(MOST_EXPLORED);
     }
 
-    /** All at once, and then a read: chains of cas over few values, and appends and deletes of few letters, once exponential. */
+    /**
+     * Fully concurrent operations, then a read. Cas chains over few values, and appends and deletes of few letters,
+     * were once exponential.
+     */
     @ParameterizedTest
     @ValueSource(ints = {12, 26, 40})
     void operationsThatAllRunAtOnceNeedLittle(int count) {

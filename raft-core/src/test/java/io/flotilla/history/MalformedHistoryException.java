@@ -1,6 +1,6 @@
 package io.flotilla.history;
 
-/** A file that is no history. The message says where, and what was expected there. */
+/** A history file is malformed. The message gives the position, and what was expected there. */
 public final class MalformedHistoryException extends Exception {
     private static final long serialVersionUID = 1;
 

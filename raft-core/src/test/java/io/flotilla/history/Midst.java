@@ -6,18 +6,22 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Configurations that stand for all that there may be in the midst of the events, whatever happened before: so that what contradicts itself late is
- * refuted without going through all that was early.
+ * Start configurations for the middle of a history, which cover every possible past. They let a late contradiction be
+ * refuted without processing the early events.
  *
- * <p>In all of them each step under way need not be placed any more and may be, right before the latest SET too. They differ in their state. A state can
- * only be looked at before the first SET that began later has returned: a look that begins after that return comes behind that SET. So
- * the states are those that a look can need that begins before that return and has not returned yet, all that such a value begins with,
- * null, and {@link StateSpace#DEAD} for every other: nobody looks at it, and a failed cas finds it as different as any.
+ * <p>In each of them, every pending step is free, and may also be hidden before the latest SET. They differ only in
+ * their state. That state can be observed only until the first SET that is invoked later has returned. So the states
+ * needed are: the values of the unreturned observers that are invoked before then, all prefixes of those values, null,
+ * and {@link StateSpace#DEAD} for all others. No observer needs one of the others, and a failed cas cannot tell them
+ * apart.
  */
 final class Midst {
     private Midst() {}
 
-    /** Those before the next event; none if no SET begins later, for then there may be too many. */
+    /**
+     * The configurations before the next event. Empty if no certain SET is invoked later, because there may then be
+     * too many.
+     */
     static List<Branch> of(Plan plan, Window window) {
         StateSpace states = plan.states();
         int now = window.now();

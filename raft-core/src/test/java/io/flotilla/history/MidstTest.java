@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** What can be told from the midst of the events on, and what not. */
+/** What a relaxation that starts in the middle of a history can and cannot decide. */
 class MidstTest {
     private final List<Event> events = new ArrayList<>();
 

@@ -10,28 +10,29 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ways to place a step that returns and is not placed yet: at the end, after others that are under way and prepare its state; or hidden
- * right before the latest SET, where the state does not matter any more. What is not needed for it is left for later.
+ * Enumerates the ways to place a returning step that is not yet placed. It goes either at the end of the order, after
+ * pending steps that produce the state it needs, or is hidden right before the latest SET, which overwrites its
+ * effect. Steps that it does not need stay unplaced.
  *
- * <p>Let an order be given. What stands in it before the returning step, and is not placed, is cut into segments at each SET. Why these need not
- * all be placed now:
+ * <p>Why that is complete: take any valid order, and cut the unplaced steps before the returning one into segments at
+ * each SET.
  *
  * <ul>
- *   <li>A segment that begins with a SET and is followed by another one can be hidden later as a whole, when the first step of it
- *       returns ({@link #hideWith}). Its steps began before the SET behind it.
- *   <li>So can a single SET or APPEND right before a SET ({@link #hide}). This is what is left of the segment that the state is in now, behind
- *       the last step in it that looked at something: so a SET may follow only where something was just looked at, or at once ({@code stop}).
- *   <li>Steps that do the same can change places. The one that returns first is taken; but one that can be hidden later has no hurry and stands
- *       back behind one that cannot ({@link #choices}).
+ * <li>A segment that starts with a SET and is followed by another can be hidden later as a whole, when its first step
+ * returns ({@link #hideWith}). Its steps were invoked before the SET that follows it.
+ * <li>So can a single SET or APPEND right before a SET ({@link #hide}). That covers the rest of the current segment
+ * after its last observer. So a SET may follow only at once, or right after an observer ({@code stop}).
+ * <li>Steps with the same effect are interchangeable. The one that returns first is chosen, but one that can still be
+ * hidden later yields to one that cannot ({@link #choices}).
  * </ul>
  *
- * <p>A failed cas looks too. It can tell whether a change that nobody else sees was made: where there is one ({@link #refusals}), states
- * nobody looks for are reached on purpose.
+ * <p>A failed cas is an observer too, and can detect a change that no other step sees. If there is one ({@link
+ * #refusals}), the search also visits states that no read or cas expects.
  */
 final class Moves {
     private static final int NO_STEP = -1;
     private static final int ANY_TIME = Integer.MAX_VALUE;
-    /** Where so many steps are under way a point costs twice as much as where few are. */
+    /** With this many pending steps, a search node counts twice. */
     private static final int CROWD = 64;
 
     private final List<Step> steps;
@@ -40,16 +41,22 @@ final class Moves {
     private final Window window;
     private final Watch watch;
     private final boolean anyRefusals;
-    /** False if ways that are seldom needed are left out: those that only a failed cas needs, and preparations for looks that did not begin. */
+    /**
+     * False to skip rarely needed moves: those that only a failed cas needs, and those for observers that are not
+     * invoked yet.
+     */
     private boolean thorough;
 
     private boolean refusals;
-    /** The values from which the goal, if it needs one, can be reached: its own, and those of cas under way that lead there. */
+    /**
+     * The values from which the goal's value can be reached: that value, and the expected values of pending cas steps
+     * that lead to it.
+     */
     private int[] ends = new int[4];
 
     private int endCount;
 
-    /** What is to be placed, where to, and where from. */
+    /** The step to place. */
     private int goal = NO_STEP;
 
     private Step must;
@@ -59,17 +66,17 @@ final class Moves {
     private long explored;
     private boolean cutShort;
 
-    /** Points still to look at, the shortest way first. */
+    /** The queue of the breadth-first search. */
     private final ArrayDeque<Point> points = new ArrayDeque<>();
 
     private final Map<Integer, BestOf> seen = new HashMap<>();
 
     /**
-     * A point on the way to the goal.
+     * A search node.
      *
-     * @param stop true if the last step there looked at something
-     * @param begun true if a SET was placed on the way
-     * @param hidden true if the way is a segment to be hidden
+     * @param stop whether its last step is an observer
+     * @param begun whether a SET was placed on the path
+     * @param hidden whether the path is a segment to be hidden
      */
     private record Point(Branch here, boolean stop, boolean begun, boolean hidden) {
         int kind() {
@@ -91,28 +98,28 @@ final class Moves {
                 new Operation(0, Function.READ, "", null, Operation.End.OK, null, 0, 0), Kind.READ, 0, -1, 0, 0, true);
     }
 
-    /** From now on all ways are found, or only those that are needed often. */
+    /** Selects all moves, or only the common ones. */
     void setThorough(boolean all) {
         thorough = all;
         refusals = all && anyRefusals;
     }
 
-    /** Points that were looked at. */
+    /** The search nodes visited so far. */
     long explored() {
         return explored;
     }
 
-    /** True if there may be other ways than those that were found. */
+    /** Whether a search hit its limit, so that moves may be missing. */
     boolean isCutShort() {
         return cutShort;
     }
 
-    /** After a step was invoked or has returned: what finds what it looks for is placed. */
+    /** Places the observers that the current state satisfies. Call after an invocation or a return. */
     Branch settled(Branch here) {
         return watch.settle(here, false);
     }
 
-    /** Finds the ways to place a step. Looks at {@code limit} points at most. */
+    /** Finds the ways to place a step, visiting at most {@code limit} search nodes. */
     void place(Branch here, int step, int limit, Consumer<Branch> into) {
         goal = step;
         must = steps.get(step);
@@ -191,7 +198,7 @@ final class Moves {
         }
     }
 
-    /** A segment of its own right before the latest SET. */
+    /** Starts new segments to be hidden right before the latest SET. */
     private void hideWith() {
         int[] starts = must.kind() == Kind.SET ? new int[] {goal} : choices(from, Kind.SET, from.boundary(), false);
         for (int step : starts) {
@@ -200,7 +207,7 @@ final class Moves {
         }
     }
 
-    /** A change that a failed cas meets. */
+    /** Hides a change that satisfies a failed cas. */
     private void hideBefore() {
         for (int i = 0; i < window.count(); i++) {
             int step = window.step(i);
@@ -228,7 +235,7 @@ final class Moves {
     private void look(Point point) {
         Branch here = point.here;
         if (window.isUsed(here, goal)) {
-            found.accept(here); // it looks, and found what it looks for
+            found.accept(here); // the goal is an observer, and is satisfied
             return;
         }
         switch (must.kind()) {
@@ -244,7 +251,7 @@ final class Moves {
                 }
             }
             case READ, DIFFERS -> {
-                // something must come before
+                // another step must come first
             }
         }
         if (point.stop && !point.begun && must.kind() != Kind.SET) {
@@ -264,7 +271,7 @@ final class Moves {
             for (int other : choices(point.here, Kind.APPEND, ANY_TIME, !point.begun)) {
                 Branch dead = take(point.here, other, false);
                 if (dead.state() == StateSpace.DEAD) {
-                    found.accept(take(dead, goal, false)); // in the other order nobody could look for it
+                    found.accept(take(dead, goal, false)); // only this order leads to a dead state
                 }
             }
         }
@@ -288,13 +295,16 @@ final class Moves {
         }
     }
 
-    /** True if the step, or one that follows at once, looked at something and is certain. */
+    /** Whether the step is a certain cas, or has satisfied an observer. */
     private boolean isLookedAt(Branch before, Branch after, int step) {
         return (steps.get(step).kind() == Kind.CAS && steps.get(step).certain())
                 || !Arrays.equals(before.usedAnd(schedule.slot(step)), after.used());
     }
 
-    /** False if nothing can come of the point: neither is the goal placed, nor can it be on from there, nor has the segment been looked at or can be. */
+    /**
+     * Whether the node is worth expanding: it may still lead to placing the goal, or its segment is or can be
+     * observed.
+     */
     private boolean isWorth(Point point) {
         Branch here = point.here;
         if (window.isUsed(here, goal)) {
@@ -318,7 +328,9 @@ final class Moves {
         return here.trace() != null && here.trace().step().kind() == Kind.CAS;
     }
 
-    /** Of the steps of that kind that may be placed now one of each change; {@code apart}: and one that cannot be hidden later. */
+    /**
+     * The placeable steps of that kind, one for each effect. With {@code apart}, also one that cannot be hidden later.
+     */
     private int[] choices(Branch here, Kind kind, int until, boolean apart) {
         int[] chosen = new int[8];
         int count = 0;
@@ -351,7 +363,7 @@ final class Moves {
         return Arrays.copyOf(chosen, count);
     }
 
-    /** Of two that do the same, true if the second is better left for later. */
+    /** Of two steps with the same effect, whether the second is better left for later. */
     private boolean isBetter(int first, int second, Branch here, boolean apart) {
         Step a = steps.get(first);
         Step b = steps.get(second);
@@ -359,7 +371,7 @@ final class Moves {
             return a.certain();
         }
         if (!a.certain()) {
-            return a.callAt() >= b.callAt(); // one that began early can be hidden more often
+            return a.callAt() >= b.callAt(); // an earlier invocation leaves more places to hide it
         }
         if (window.isDone(here, first) && !window.isDone(here, second)) {
             return false; // the second has to be placed, the first does not
@@ -382,7 +394,7 @@ final class Moves {
                 new Branch(after(here, step), boundary, here.usedAnd(schedule.slot(step)), here.free(), trace), hidden);
     }
 
-    /** Places a step right before the latest SET, with the failed cas that it satisfies: those met the same value until then. */
+    /** Hides a step right before the latest SET, together with the failed cas steps that it satisfies. */
     private Branch hide(int step) {
         Step each = steps.get(step);
         long[] used = from.usedAnd(schedule.slot(step));

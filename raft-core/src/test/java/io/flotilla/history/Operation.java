@@ -3,16 +3,16 @@ package io.flotilla.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operation of a history: an invocation with its end, if it has one.
+ * One operation of a history: an invocation and its completion, if any.
  *
- * @param process who asked
- * @param function what was asked for
+ * @param process the client
+ * @param function the kind of operation
  * @param key text or a {@link Long}
- * @param argument what a write writes, an append adds, a cas puts in place ({@link Event.Swap}); null for others
+ * @param argument the value of a write or an append, or the {@link Event.Swap} of a cas; null for others
  * @param end how it ended
- * @param result what a read that is {@link End#OK} found; null for others
- * @param invokedAt number of the event that began it, from 1: its line in a file
- * @param endedAt number of the event that ended it; {@link #NEVER} if its outcome is unknown
+ * @param result the value of a read that is {@link End#OK}; null for others
+ * @param invokedAt the number of its invocation event, from 1: its line in a file
+ * @param endedAt the number of its completion event; {@link #NEVER} if its outcome is unknown
  */
 public record Operation(
         long process,
@@ -30,23 +30,23 @@ public record Operation(
     public enum End {
         /** It happened between its invocation and its end. */
         OK,
-        /** It did not happen. A cas met another value than it expected, between its invocation and its end. */
+        /** It had no effect. A cas found an unexpected value between its invocation and its end. */
         FAILED,
         /** It may have happened at any time after its invocation, or not at all, or may do so yet. */
         UNKNOWN
     }
 
-    /** True if it must find a place in every order: it is known to have happened, or is a cas that is known to have met another value. */
+    /** Whether every linearization must include it: it succeeded, or is a failed cas. */
     public boolean isCertain() {
         return end == End.OK || (end == End.FAILED && function == Function.CAS);
     }
 
-    /** The same operation with an outcome that nobody knows. */
+    /** Returns a copy with an unknown outcome. */
     Operation unknown() {
         return new Operation(process, function, key, argument, End.UNKNOWN, null, invokedAt, NEVER);
     }
 
-    /** In words and with its lines, such as {@code lines 3-9: process 1 write "a"}. */
+    /** Describes it with its lines, such as {@code lines 3-9: process 1 write "a"}. */
     String describe() {
         StringBuilder out = new StringBuilder();
         out.append(endedAt == NEVER ? "line " + invokedAt : "lines " + invokedAt + "-" + endedAt);

@@ -10,8 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An order of one key's operations, replayed by the plain rules of {@link Function}, without any of the search's cleverness: a history is
- * called linearizable only with an order that passes here.
+ * A linearization of one key's operations, verified by a plain replay of the rules of {@link Function}. It is
+ * independent of the search, and a history counts as linearizable only with an order that passes.
  */
 final class Order {
     private final List<Operation> operations;
@@ -20,9 +20,9 @@ final class Order {
 
     /**
      * @param all the history of the key
-     * @param operations some of them, in the order in which they happened
-     * @throws IllegalStateException if a certain one is missing, one is there twice, real time is turned round, or a register would
-     *     have answered otherwise
+     * @param operations some of them, in linearization order
+     * @throws IllegalStateException if a certain operation is missing, one is duplicated, real-time order is violated,
+     *     or a result is wrong
      */
     Order(List<Operation> all, List<Operation> operations) {
         this.operations = List.copyOf(operations);
@@ -52,8 +52,8 @@ final class Order {
     }
 
     /**
-     * The order with the failed cas that are not in it, which the search leaves out where any order satisfies them: each at a moment between
-     * its invocation and its end at which the key holds another value.
+     * Completes an order with the failed cas operations that the search omitted because any order satisfies them. Each
+     * is inserted between its invocation and its end, where the key holds another value.
      */
     static Order complete(List<Operation> all, List<Operation> ordered) {
         Set<Operation> placed = new HashSet<>(ordered);
@@ -63,7 +63,7 @@ final class Order {
         if (missing.isEmpty()) {
             return new Order(all, ordered);
         }
-        int[] moments = new int[ordered.size() + 2]; // when each happens: as early as the order allows; and an end
+        int[] moments = new int[ordered.size() + 2]; // the earliest time of each operation, with a sentinel at both ends
         List<@Nullable Object> values = new ArrayList<>();
         values.add(null);
         List<Placed> result = new ArrayList<>();
@@ -76,14 +76,17 @@ final class Order {
         for (Operation operation : missing) {
             result.add(place(operation, moments, values));
         }
-        // An operation that changes nothing comes after the one that it was placed behind.
+        // An inserted operation sorts after the one that it was placed behind.
         result.sort(Comparator.comparingInt(Placed::behind)
                 .thenComparing(each -> placed.contains(each.operation()) ? 0 : 1)
                 .thenComparingInt(Placed::moment));
         return new Order(all, result.stream().map(Placed::operation).toList());
     }
 
-    /** An operation with its moment; those of the order are behind themselves. */
+    /**
+     * An operation with its time, and the position that it follows. An operation of the original order has its own
+     * position.
+     */
     private record Placed(Operation operation, int behind, int moment) {}
 
     private static Placed place(Operation failed, int[] moments, List<@Nullable Object> values) {

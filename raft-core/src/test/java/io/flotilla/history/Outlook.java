@@ -10,30 +10,35 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether what must be seen soon can come about at all, from a configuration: counted in the pieces that texts are made of. All that is to be
- * seen before some event needs so many of each piece, and so many SETs to begin with; those that begin in time, and are not placed, have
- * so many. Values one of which begins the other can be seen one after the other and need only what the longer one needs; a cas ends what
- * it saw, and so each needs a making of its own.
+ * A lookahead that prunes a configuration if the values observed soon cannot be built from it. It counts pieces. The
+ * values observed up to some event need a number of each piece, and a number of SETs to start them. The unplaced steps
+ * invoked by then supply a number of each. If one value is a prefix of another, both can be observed in turn, and need
+ * only the pieces of the longer. A cas replaces the value that it observes, so each needs its own copy.
  *
- * <p>A piece is a text that is appended, where none of them begins another one; otherwise a character. Without appends each value is one.
- * What stands behind another piece has a number of its own: a SET of that piece alone brings it only to the beginning, so that what comes behind
- * is brought by appends, or by a SET of more that has it behind its beginning. The first number is that of the beginnings where the key never becomes null
- * again, for then only a SET begins a value; otherwise of all, for an append to null begins one as well.
+ * <p>A piece is an appended text if no such text is a prefix of another, and otherwise a character. Without appends,
+ * each value is one piece.
+ *
+ * <p>Each piece has two counters. The second counts occurrences after another piece, which only an append or a longer
+ * SET supplies. The first counts occurrences at the start of a value, which only a SET supplies. If the key can become
+ * null again, an append can start a value too, so the first counter then counts all occurrences.
  */
 final class Outlook {
-    /** Events that are looked at from a configuration on. */
+    /** The lookahead distance, in events. */
     private static final int FAR = 250;
-    /** Values of more pieces are not counted: what may be missing is always near the end, and counting would cost more than it saves. */
+    /**
+     * Longer values are not counted: a missing piece is always near the end, and counting would cost more than it
+     * saves.
+     */
     private static final int MANY_PIECES = 48;
 
     private static final int[] NOTHING = {};
 
-    /** What the last piece of its kind weighs that is used up; half of it where one more is left, and so on. */
+    /** The cost of a piece with no spare supply. It halves with each spare one. */
     private static final int SCARCE = 64;
 
     private static final int START = 0;
     private static final int NULL_START = 1;
-    /** Two for what no value and no step has. */
+    /** The two counters for pieces that no value or step has. */
     private static final int OTHERS = 2;
 
     private static final int FIRST = 4;
@@ -46,7 +51,7 @@ final class Outlook {
     private final TreeSet<String> codes = new TreeSet<>();
     private final boolean appends;
     private final boolean coded;
-    /** True if the key can become null again, and then an append is a beginning too. */
+    /** Whether the key can become null again, so that an append can start a value. */
     private final boolean resets;
 
     private boolean numbered;
@@ -55,20 +60,26 @@ final class Outlook {
     private int missed;
     private int lacking;
 
-    /** By step: the pieces it brings, each as often as it does; by value: those it needs, null where that is not counted. */
+    /**
+     * The pieces that each step supplies, with repetitions. And those that each value needs; null if they are not
+     * counted.
+     */
     private final int[][] brings;
 
     private final int[][] needs;
-    /** By value: the longest other value that it begins with; -1 for none. */
+    /** By value, its longest observed proper prefix; -1 for none. */
     private final int[] parent;
 
     private int[][] ofState = new int[0][];
 
-    /** By piece: how many there are, and how many are needed. */
+    /** By piece, the supply and the demand. */
     private final int[] there;
 
     private final int[] needed;
-    /** By value: the cas that need it, whether a read does, and whether something longer is needed. */
+    /**
+     * By value: the number of cas steps that need it, whether any observer does, and whether a longer value with this
+     * prefix is needed.
+     */
     private final int[] swaps;
 
     private final boolean[] present;
@@ -100,7 +111,10 @@ final class Outlook {
         continued = new boolean[needs.length];
     }
 
-    /** How nearly what must be seen after that event fails to come about from here; -1 if it does. */
+    /**
+     * How scarce the pieces for the observers after that event are, from this configuration; -1 if they do not
+     * suffice.
+     */
     int tightness(Branch here, int event) {
         Arrays.fill(there, 0);
         Arrays.fill(needed, 0);
@@ -111,7 +125,7 @@ final class Outlook {
         tightness = 0;
         if (here.state() == StateSpace.NULL && !resets) {
             for (int piece = OTHERS; piece < there.length; piece += 2) {
-                there[piece] = steps.size(); // any of them may begin
+                there[piece] = steps.size(); // any piece may start the value
             }
         }
         for (int i = 0; i < window.count(); i++) {
@@ -136,12 +150,12 @@ final class Outlook {
         return tightness;
     }
 
-    /** The step that cannot find a place, if that was the answer. */
+    /** The observer that could not be satisfied, after a result of -1. */
     int missed() {
         return missed;
     }
 
-    /** The steps that bring what it lacks and that could have been there for it. */
+    /** The steps that are concurrent with that observer, and supply the piece that it lacks. */
     List<Step> suppliers() {
         Step look = steps.get(missed);
         List<Step> suppliers = new ArrayList<>();
@@ -227,7 +241,7 @@ final class Outlook {
         return pieces.length > 2 * MANY_PIECES ? NOTHING : pieces;
     }
 
-    /** The pieces of a value, and a start. */
+    /** The pieces of a value, including the start marker. */
     private int[] piecesOf(@Nullable Object value) {
         return appends ? cut(String.valueOf(value), true) : new int[] {START, piece(Objects.requireNonNull(value))};
     }
@@ -260,14 +274,14 @@ final class Outlook {
                 : pieceNumbers.computeIfAbsent(piece, absent -> FIRST + 2 * pieceNumbers.size());
     }
 
-    /** Length of the code there; of all that is left if there is none: then nothing makes it. */
+    /** The length of the piece at that position. If none matches, the length of the rest, which no step supplies. */
     private int codeLength(String text, int at) {
         String rest = text.substring(at, Math.min(text.length(), at + longest));
         String code = codes.floor(rest);
         return code != null && rest.startsWith(code) ? code.length() : text.length() - at;
     }
 
-    /** False if one of the texts that are brought begins another one. */
+    /** Collects the written and appended texts. Returns false if one is empty, or a prefix of another. */
     private boolean findCodes() {
         for (Step step : steps) {
             if (step.kind() == Step.Kind.APPEND) {

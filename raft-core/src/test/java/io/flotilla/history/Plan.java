@@ -8,8 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The operations of one key made ready for {@link Frontier}. What cannot change the verdict is left out: failed writes, reads that brought
- * nothing, unknown operations that nobody needs, failed cas that any order satisfies.
+ * One key's operations, prepared for {@link Frontier}. It omits those that cannot change the verdict: failed writes,
+ * reads without a result, unknown operations that no observer needs, and failed cas that any order satisfies.
  */
 final class Plan {
     private static final int[] NOTHING = {};
@@ -51,12 +51,14 @@ final class Plan {
                 .thenComparingInt(Step::callAt));
     }
 
-    /** As the events tell it. */
     static Plan of(List<Operation> operations) {
         return new Plan(operations);
     }
 
-    /** The steps: those that certainly changed something, those that only looked, those that may be left out; each part in the order of invocations. */
+    /**
+     * The steps: certain changes, then certain pure observers, then optional steps. Changes come first among the
+     * optional ones, and each part is in invocation order.
+     */
     List<Step> steps() {
         return steps;
     }
@@ -70,13 +72,13 @@ final class Plan {
         return appends;
     }
 
-    /** The event by which it is plain without a search that there is no order; {@link Operation#NEVER} if it is not. */
+    /** The event at which the history is refuted without a search; {@link Operation#NEVER} if it is not. */
     int contradictedAt() {
         int swept = sweptAt();
         return swept != Operation.NEVER || !appends ? swept : Growth.contradictedAt(steps, states);
     }
 
-    /** The same without counting: then two or three operations contradict each other, and not one many. */
+    /** The same by {@link Sweep} alone, whose contradictions involve only two or three operations. */
     int sweptAt() {
         return new Sweep(this, steps).contradictedAt();
     }
@@ -133,8 +135,8 @@ final class Plan {
     }
 
     /**
-     * Leaves out unknown operations whose effect nobody needs. With a failed cas around, any change may be needed: it can be what made
-     * the value another one.
+     * Drops the unknown operations whose effect no observer needs. If there is a failed cas, any change may be what
+     * made it fail, so all stay.
      */
     private void dropUseless() {
         if (steps.stream().anyMatch(step -> step.kind() == Kind.DIFFERS)) {

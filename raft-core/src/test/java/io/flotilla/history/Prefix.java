@@ -7,17 +7,17 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The longest part of one key's history, from the beginning, that can be ordered.
+ * The longest linearizable prefix of one key's history.
  *
  * @param line of its last event; 0 if it has none
- * @param longest false if there may be a longer one: that was not decided within the budget
+ * @param longest false if the budget ran out, so that a longer one may exist
  * @param brokenAt line of the next event
- * @param order of what was known then
+ * @param order a linearization of the prefix
  */
 record Prefix(int line, boolean longest, int brokenAt, Order order) {
     private static final long MOST_EXPLORED = 600_000;
 
-    /** Of operations that cannot be ordered. */
+    /** Finds the prefix of a history that is not linearizable. */
     static Prefix longest(List<Operation> operations, LinearizabilityChecker.KeyVerdict verdict) {
         TreeSet<Integer> lines = new TreeSet<>();
         Set<Integer> ends = new HashSet<>();
@@ -34,8 +34,7 @@ record Prefix(int line, boolean longest, int brokenAt, Order order) {
         long budget = MOST_EXPLORED;
         Order order = new Order(List.of(), List.of());
         LinearizabilityChecker.KeyVerdict latest = verdict;
-        // Every part of a linearizable history, from its beginning, is linearizable: so the end of the longest can be
-        // halved for.
+        // Every prefix of a linearizable history is linearizable, so a binary search works.
         while (true) {
             int middle = (good + bad) >>> 1;
             int reached = events.indexOf(latest.orderedTo());
@@ -46,7 +45,7 @@ record Prefix(int line, boolean longest, int brokenAt, Order order) {
             }
             if (latest.refutedBy() != LinearizabilityChecker.UNKNOWN && !isToldLater(operations, latest.refutedBy())) {
                 bad = Math.min(bad, events.indexOf(latest.refutedBy()) + 1);
-                middle = bad - 1; // most often all was well until then
+                middle = bad - 1; // usually the history is linearizable up to there
             }
             while (bad - good > 1 && !ends.contains(events.get(bad - 1))) {
                 bad--; // an invocation breaks nothing
@@ -76,7 +75,7 @@ record Prefix(int line, boolean longest, int brokenAt, Order order) {
         return part;
     }
 
-    /** Of what was ordered, what is part of the history at that line: a read that has no answer yet says nothing. */
+    /** Restricts an order to the history at that line, without the reads that have no result yet. */
     private static List<Operation> told(List<Operation> ordered, int line) {
         return upTo(ordered, line).stream()
                 .filter(operation -> operation.function() != Function.READ || operation.isCertain())
@@ -87,7 +86,7 @@ record Prefix(int line, boolean longest, int brokenAt, Order order) {
         return count == 0 ? 0 : events.get(count - 1);
     }
 
-    /** True if an operation under way at that line failed, as is told later only: until then it may have happened. */
+    /** Whether an operation that is pending at that line fails later. Until then, it may have taken effect. */
     private static boolean isToldLater(List<Operation> operations, int line) {
         return operations.stream()
                 .anyMatch(operation -> operation.end() == Operation.End.FAILED

@@ -7,16 +7,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Refutes: keeps configurations that stand for all, and of more than it can keep those that look worse become one for each state, from which
- * everything can be done that could be done from one of them (as in a relaxed decision diagram; Bergman, Cire, van Hoeve, Hooker, "Decision
- * Diagrams for Optimization", §4). Where none is left there is no order. As long as none were merged, what is left at the end is one.
+ * Refutes a history with an over-approximation of its configurations. Beyond its width, it merges the worst ones into
+ * one per state, which allows every continuation of any of them. This is a relaxed decision diagram (Bergman, Cire,
+ * van Hoeve, Hooker, "Decision Diagrams for Optimization", §4). If no configuration is left, there is no order. If
+ * none was merged, one that is left at the end is an order.
  */
 final class Relaxation {
     private static final int POINTS = 5_000;
 
     private final Frontier frontier;
     private final int width;
-    /** Event after which it has nothing more to tell. */
+    /** The last event to process. */
     private final int last;
 
     private boolean merged;
@@ -26,7 +27,7 @@ final class Relaxation {
         this(plan, width, 0, Integer.MAX_VALUE);
     }
 
-    /** Of the events from the first to the last one only, whatever was before. */
+    /** Processes only the events from {@code first} to {@code last}, assuming any past. */
     Relaxation(Plan plan, int width, int first, int last) {
         frontier = new Frontier(plan);
         merged = first > 0;
@@ -35,7 +36,7 @@ final class Relaxation {
         this.last = last;
     }
 
-    /** Goes on until the end, or so many points were looked at. */
+    /** Runs to the end, or until the budget of search nodes is used up. */
     Outcome run(long budget) {
         while (!isOver()) {
             List<Frontier.Scored> next = frontier.next(POINTS, budget);
@@ -52,7 +53,7 @@ final class Relaxation {
         return over || merged || !frontier.isAtEnd() ? Outcome.GAVE_UP : Outcome.FOUND;
     }
 
-    /** True if it can tell no more. */
+    /** Whether running further cannot decide anything. */
     boolean isOver() {
         return over || frontier.isAtEnd() || frontier.event() > last;
     }
@@ -62,7 +63,7 @@ final class Relaxation {
         return frontier.refutedBy();
     }
 
-    /** True if none were merged: what it has then really may be. */
+    /** Whether no configurations were merged, so that all are reachable. */
     boolean isExact() {
         return !merged;
     }

@@ -6,8 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The invocations and returns of a plan's steps, in their order, and a slot for each step: a small number that it has from its invocation to its
- * return, so that the steps of one moment are a few bits. A step that may be left out never returns and keeps its slot.
+ * The invocations and returns of a plan's steps, in order. Each step has a slot while it is pending: a small number,
+ * so that a set of pending steps fits in a few bits. An optional step never returns, and keeps its slot.
  */
 final class Schedule {
     /** By event: the step, or {@code -1 - step} when it returns. */

@@ -9,8 +9,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Histories of processes on registers that really behave: each operation takes effect at one moment between its invocation and its end,
- * so that the history is linearizable. Unknown outcomes took effect, or not, or do so later.
+ * Generates linearizable histories from correct registers: each operation takes effect at one moment between its
+ * invocation and its end. An operation with an unknown outcome takes effect then, later or never.
  */
 final class SimulatedRegister {
     private final SeededRandom random;
@@ -22,16 +22,16 @@ final class SimulatedRegister {
     private int unknown;
 
     /**
-     * @param operations in all
-     * @param processes at once
-     * @param keys over which they are spread
-     * @param functions from which each is drawn, as often as it is named
-     * @param values different ones to write; 0 for a new one each time
-     * @param unknown operations at most whose outcome is unknown
+     * @param operations the total number of operations
+     * @param processes the number of concurrent clients
+     * @param keys the number of keys
+     * @param functions the kinds of operation, each listed as often as its weight
+     * @param values the number of distinct values; 0 for a new one each time
+     * @param unknown the most operations with an unknown outcome
      */
     record Shape(int operations, int processes, int keys, List<Function> functions, int values, int unknown) {}
 
-    /** An operation under way. */
+    /** A pending operation. */
     private static final class Running {
         final Event invocation;
         boolean happened;
@@ -81,7 +81,7 @@ final class SimulatedRegister {
                 processes[process] = null;
             }
             if (!running.isEmpty() && random.chance(10)) {
-                happen(running.remove(random.nextInt(running.size()))); // long after its process went on
+                happen(running.remove(random.nextInt(running.size()))); // long after its process has moved on
             }
         }
     }

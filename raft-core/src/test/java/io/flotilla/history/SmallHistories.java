@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Small histories of one key, some of which no register explains: real ones in which an answer was changed. */
+/** Small histories of one key. Some are not linearizable, because results were changed at random. */
 final class SmallHistories {
     private static final List<Function> ALL = List.of(Function.values());
 

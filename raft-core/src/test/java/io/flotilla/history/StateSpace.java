@@ -13,21 +13,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a key can hold, as far as anybody looks. Only values that some operation of the key observed have numbers (null is 0). A state is
- * a node: the observed values that it is, or can still become by appending. A value that neither was observed nor begins an observed
- * one is {@link #DEAD}, whatever it is: no observer can tell two such values apart.
+ * The states of a key, up to what observers can distinguish. Only observed values have numbers, and null is 0. A state is a node: the range of observed values that it equals or can become by appending. Every value that is not a prefix of an observed one is {@link #DEAD}, because no observer can tell two such values apart.
  *
  * <pre>
  *   observed:    0: null   1: "a"   2: "ab"   3: "abc"   4: "b"
  *   state "a":   [1, 4), exactly 1        state "ab": [2, 4), exactly 2        state "x": dead
  * </pre>
  *
- * <p>Without appends a state is exactly one observed value or dead. Observed texts are sorted, so that those that begin alike are one range.
+ * <p>Without appends a state is exactly one observed value or dead. Observed texts are sorted, so that those with a common prefix form a range.
  */
 final class StateSpace {
     /** A value that nobody observed. */
     static final int DEAD = 0;
-    /** No value: where every key begins. */
+    /** The initial state of every key. */
     static final int NULL = 1;
 
     private static final int NOT_EXACT = -1;
@@ -38,13 +36,13 @@ final class StateSpace {
     private final List<@Nullable Object> values = new ArrayList<>();
     private final Map<Object, Integer> numbers = new HashMap<>();
     private final int firstText;
-    /** The observed texts that begin with the one before. */
+    /** The observed texts that have the preceding one as a prefix. */
     private final BitSet continues = new BitSet();
-    /** By number: the longest other observed text that it begins with. */
+    /** By number, the longest observed proper prefix. */
     private final int[] parents;
 
     private final Map<Long, Integer> nodes = new HashMap<>();
-    /** By hash of node and text: the latest pair that was asked for, and its node. The search asks for the same few again and again. */
+    /** A direct-mapped cache of {@link #append} results. The search repeats the same few pairs. */
     private final long[] memoPairs = new long[MEMO];
 
     private final int[] memoNodes = new int[MEMO];
@@ -115,7 +113,7 @@ final class StateSpace {
         return values.get(number);
     }
 
-    /** What the state is so far: an observed value, or what some begin with. */
+    /** The state's value: an observed one, or a prefix of one. */
     Object begun(int node) {
         Object first = Objects.requireNonNull(values.get(low[node]));
         return appends && first instanceof String text ? text.substring(0, length[node]) : first;
@@ -126,7 +124,7 @@ final class StateSpace {
         return texts.get(text);
     }
 
-    /** The longest other observed text that this one begins with; -1 for none. */
+    /** The longest observed proper prefix of this text; -1 for none. */
     int parent(int number) {
         return parents[number];
     }
@@ -171,7 +169,7 @@ final class StateSpace {
         return low[node];
     }
 
-    /** After the last one. */
+    /** One past the last such value. */
     int high(int node) {
         return high[node];
     }
@@ -191,7 +189,7 @@ final class StateSpace {
         return low[node] <= value && value < high[node];
     }
 
-    /** True if that text is in what is missing of the value. */
+    /** Whether that text occurs in the part of the value that the state still lacks. */
     boolean adds(int node, int value, int text) {
         return value >= firstText && observed(value).indexOf(texts.get(text), length[node]) >= 0;
     }
@@ -208,7 +206,10 @@ final class StateSpace {
         return finished;
     }
 
-    /** The observed texts with that one inside. A text that continues the one before it is only searched where it is longer. */
+    /**
+     * The observed texts that contain {@code text}. One that extends its predecessor is searched only in the added
+     * part.
+     */
     private BitSet having(String text) {
         BitSet having = new BitSet();
         for (int i = firstText; i < values.size(); i++) {

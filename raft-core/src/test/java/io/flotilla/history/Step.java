@@ -1,7 +1,7 @@
 package io.flotilla.history;
 
 /**
- * An operation as the search sees it.
+ * An operation in the form that the search uses.
  *
  * @param operation where it comes from
  * @param kind what it does
@@ -18,7 +18,7 @@ record Step(Operation operation, Kind kind, int value, int target, int callAt, i
         READ,
         /** Needs any other value: a cas that failed. */
         DIFFERS,
-        /** Leads to the target from everywhere: a write, a delete, or an append of a text that nobody ever saw. */
+        /** Sets the target from any state: a write, a delete, or an append of a text that was never observed. */
         SET,
         /** Adds text. */
         APPEND,
@@ -26,7 +26,7 @@ record Step(Operation operation, Kind kind, int value, int target, int callAt, i
         CAS
     }
 
-    /** True if it needs the value to be there, and must have happened. */
+    /** Whether it is certain, and needs a specific value. */
     boolean observes() {
         return certain && (kind == Kind.READ || kind == Kind.CAS);
     }

@@ -8,30 +8,35 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What one pass over the events of a key tells without searching.
+ * One linear pass over a key's events, which finds simple contradictions without a search. Its findings are certain,
+ * but it may miss some.
  *
- * <p>A step <em>replaces</em> a value if the key does not hold it right after the step. A value is <em>gone</em> when a step that replaces
- * it began after every step that can make it had returned, and has itself returned. To see a value that is gone, or that nothing made
- * yet, contradicts everything; to meet another value than one that is gone says nothing, and neither does it if a step that replaces the
- * value lies within the failed cas. As long as nothing but appends is under way, what is seen later begins with what was seen before, and of two
- * values that are seen at once one begins with the other. What is found so is certain; what is not found proves nothing.
+ * <p>A step <em>replaces</em> a value if the key does not hold that value right after it. A value is <em>gone</em>
+ * once a replacing step has returned that was invoked after every step that can produce the value had returned.
+ *
+ * <ul>
+ * <li>Observing a value that is gone, or not yet produced, is a contradiction.
+ * <li>A failed cas constrains nothing if its expected value is gone, or if a replacing step lies within its interval.
+ * <li>While only appends are pending, an earlier observation is a prefix of a later one, and of two concurrent ones,
+ * one is a prefix of the other.
+ * </ul>
  */
 final class Sweep {
-    /** Steps that are remembered as replacing; a value that all of them make is not judged. */
+    /** The number of replacing steps that are kept. A value that all of them produce is not checked. */
     private static final int REMEMBERED = 8;
 
     private static final int NOTHING = -1;
 
     private final Plan plan;
     private final List<Step> steps;
-    /** By value: the latest return of a step that makes it, among those that began; -1 for none. */
+    /** By value, the latest return among the invoked steps that produce it; -1 for none. */
     private final int[] madeUntil;
-    /** Of the certain steps that changed something and returned, those that began last, the latest first. */
+    /** The returned, certain changes with the latest invocations, latest first. */
     private final List<Step> replacing = new ArrayList<>();
 
     private final BitSet tellingNothing = new BitSet();
     private int contradictedAt = Operation.NEVER;
-    /** The longest value that was seen while nothing but appends was under way, since when that is so; -1 for none. */
+    /** The longest value observed since only appends have been pending; -1 for none. */
     private int grown = NOTHING;
 
     private int growingSince;
@@ -42,16 +47,16 @@ final class Sweep {
         this.steps = steps;
         madeUntil = new int[plan.states().valueCount()];
         Arrays.fill(madeUntil, -1);
-        madeUntil[0] = 0; // null, before everything
+        madeUntil[0] = 0; // null is the initial value
         run();
     }
 
-    /** The event at which a value was first seen that cannot have been there; {@link Operation#NEVER} if none is known. */
+    /** The first event that observes an impossible value; {@link Operation#NEVER} if none was found. */
     int contradictedAt() {
         return contradictedAt;
     }
 
-    /** The failed cas, by place in the list, that any order satisfies. */
+    /** The positions of the failed cas steps that any order satisfies. */
     BitSet tellingNothing() {
         return tellingNothing;
     }
@@ -88,7 +93,7 @@ final class Sweep {
         }
     }
 
-    /** True if what is seen after it need not begin with what was seen before. */
+    /** Whether a value observed after it need not extend the one before. */
     private static boolean isReset(Step step) {
         return (step.kind() == Kind.SET || step.kind() == Kind.CAS) && step.target() != StateSpace.DEAD;
     }
@@ -130,7 +135,7 @@ final class Sweep {
         }
     }
 
-    /** When the latest of the steps began that replace this value and have returned; -1 for none. */
+    /** The latest invocation among the returned steps that replace this value; -1 for none. */
     private int latestReplacing(int value) {
         for (Step step : replacing) {
             if (Arrays.stream(plan.makes(step)).noneMatch(made -> made == value)) {

@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is plain without a search, where nothing but appends is under way. */
+/** Refutation without a search, while only appends are pending. */
 class SweepTest {
     private final List<Event> events = new ArrayList<>();
 

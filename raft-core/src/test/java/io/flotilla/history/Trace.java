@@ -6,15 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a configuration came about: the step that was placed last, and the way to it, which configurations share.
+ * The steps that led to a configuration, as a linked list that configurations share.
  *
- * @param before what was placed before; null at the beginning
- * @param step what was placed
- * @param overwrites true if it is a SET that was placed at the end: the place right before it is where others may be hidden
- * @param hidden true if it was placed right before the latest SET, and not at the end
+ * @param before the earlier steps; null at the start
+ * @param step the step that was placed last
+ * @param overwrites whether it is a SET placed at the end, before which others may be hidden
+ * @param hidden whether it was placed right before the latest SET, and not at the end
  */
 record Trace(@Nullable Trace before, Step step, boolean overwrites, boolean hidden) {
-    /** The operations in the order that the steps make. */
+    /** The operations in linearization order. */
     static List<Operation> order(@Nullable Trace last) {
         ArrayDeque<Trace> all = new ArrayDeque<>();
         for (Trace each = last; each != null; each = each.before) {

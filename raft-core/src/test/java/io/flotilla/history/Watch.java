@@ -4,19 +4,22 @@ import io.flotilla.history.Step.Kind;
 import java.util.Arrays;
 import java.util.List;
 
-/** Who still looks for what: a step that only looks is placed as soon as what it looks for is there, and a state that nobody looks for is {@link StateSpace#DEAD}. */
+/**
+ * Tracks the values that observers still need. A pure observer is placed as soon as the state satisfies it, and a
+ * state that no observer needs becomes {@link StateSpace#DEAD}.
+ */
 final class Watch {
     private static final int UNKNOWN = -1;
-    /** Of so many values it is not asked for each whether it is still looked for. */
+    /** If a state can become more values than this, they are assumed to be needed. */
     private static final int MANY_VALUES = 64;
 
     private final List<Step> steps;
     private final StateSpace states;
     private final Schedule schedule;
     private final Window window;
-    /** By value: when the latest step that looks for it is invoked; 0 if none is. */
+    /** By value, the latest invocation of one of its observers; 0 for none. */
     private final int[] latestByValue;
-    /** By state: the latest for all that it can become. */
+    /** By state, the latest of those over all values that it can become. */
     private int[] latestByState = new int[0];
 
     Watch(Plan plan, Schedule schedule, Window window) {
@@ -33,9 +36,10 @@ final class Watch {
     }
 
     /**
-     * The configuration with the looks placed that find what they look for.
+     * Places the pure observers that the configuration's state satisfies.
      *
-     * @param hidden true for a state right before the SET of {@code boundary}: only steps that had begun by then can look at it
+     * @param hidden true for a state right before the SET at {@code boundary}, which only steps invoked by then can
+     *     observe
      */
     Branch settle(Branch here, boolean hidden) {
         int state = here.state();
@@ -63,7 +67,7 @@ final class Watch {
         return new Branch(watched ? state : StateSpace.DEAD, boundary, all, here.free(), last);
     }
 
-    /** True if a step under way that began before {@code until} needs what the state is or can become. */
+    /** Whether a pending step that was invoked before {@code until} needs a value that the state is or can become. */
     boolean isOfUse(Branch here, int until) {
         for (int i = 0; here.state() != StateSpace.DEAD && i < window.lookerCount(); i++) {
             Step step = steps.get(window.looker(i));
@@ -78,8 +82,9 @@ final class Watch {
     }
 
     /**
-     * True if that text, appended to what the state can become, is what a step needs: one under way that began before {@code until}, or, if {@code later},
-     * one to come. With cas under way the state may lead elsewhere.
+     * Whether appending that text can lead from this state to a value that an observer needs. That is a pending one
+     * invoked before {@code until} or, if {@code later}, a future one. A pending cas that the state can satisfy always
+     * counts, because it leads elsewhere.
      */
     boolean isAwaited(Branch here, int text, int until, boolean later) {
         int state = here.state();

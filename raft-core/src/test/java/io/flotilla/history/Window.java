@@ -3,19 +3,22 @@ package io.flotilla.history;
 import io.flotilla.history.Step.Kind;
 import java.util.List;
 
-/** The steps under way at one moment, which are those that may be placed, and which configurations are better than others there. */
+/**
+ * The pending steps at one event, which are those that may be placed. It also defines dominance between configurations
+ * at that event.
+ */
 final class Window {
     private final List<Step> steps;
     private final Schedule schedule;
     private final int[] open;
     private int openCount;
-    /** Of those the steps that need a value, or another one. */
+    /** The pending observers. */
     private final int[] lookers;
 
     private int lookerCount;
     private int now;
 
-    /** By slot: steps that only look, that may be left out, that are a certain cas, that certainly change something in another way. */
+    /** Bit sets by slot: pure observers, optional steps, certain cas steps, and other certain changes. */
     private final long[] looks;
 
     private final long[] optional;
@@ -59,7 +62,7 @@ final class Window {
         kind(step)[schedule.slot(step) / Long.SIZE] |= 1L << schedule.slot(step);
     }
 
-    /** The step returns: it must be placed now, and is under way until {@link #end}. */
+    /** The step returns and must be placed now. It stays pending until {@link #end}. */
     void returning(int step) {
         now = steps.get(step).returnAt();
     }
@@ -72,7 +75,7 @@ final class Window {
         }
     }
 
-    /** The event that happens. */
+    /** The history line of the current event. */
     int now() {
         return now;
     }
@@ -81,7 +84,7 @@ final class Window {
         return openCount;
     }
 
-    /** The step that began as number {@code place} of those under way. */
+    /** The pending step at this position, in invocation order. */
     int step(int place) {
         return open[place];
     }
@@ -102,7 +105,7 @@ final class Window {
         return here.isUsed(schedule.slot(step));
     }
 
-    /** The certain cas that are placed, as a number: configurations that differ in it are not compared. */
+    /** A hash of the state and the placed certain cas steps. Configurations that differ in it are not compared. */
     int swapsHash(Branch here) {
         int hash = here.state();
         for (int i = 0; i < swaps.length; i++) {
@@ -112,8 +115,9 @@ final class Window {
     }
 
     /**
-     * True if whatever explains the rest from {@code b}, in the same state, does so from {@code a} too, or nearly: there are fewer looks left to
-     * place, more is left that may be left out, and a change that is left can be hidden right before the latest SET.
+     * Whether every continuation of {@code b} also works, with small changes, for {@code a} in the same state. That
+     * holds if {@code a} has no more observers left to place and no fewer optional steps left, and its extra unplaced
+     * changes can be hidden before the latest SET.
      */
     boolean dominates(Branch a, Branch b) {
         if (a.boundary() < b.boundary() && isHiddenLess(a.boundary(), b)) {
@@ -132,7 +136,10 @@ final class Window {
         return true;
     }
 
-    /** A configuration from which everything can be done that can be done from one of two in the same state: what they differ in is free. */
+    /**
+     * Merges two configurations of one state into one that allows the continuations of both. The steps in which they
+     * differ become free.
+     */
     Branch either(Branch a, Branch b) {
         long[] used = new long[looks.length];
         long[] free = new long[looks.length];
@@ -144,7 +151,7 @@ final class Window {
         return new Branch(a.state(), Math.max(a.boundary(), b.boundary()), used, free, null);
     }
 
-    /** A configuration from which everything can be done that can be done from any one in that state. */
+    /** A configuration that allows the continuations of every one in that state. */
     Branch any(int state) {
         long[] used = looks.clone();
         long[] free = new long[looks.length];
@@ -154,7 +161,10 @@ final class Window {
         return new Branch(state, now, used, free, null);
     }
 
-    /** What orders configurations of which not all can be kept: fewer means used up, and more looks placed, come first. */
+    /**
+     * A heuristic cost for choosing among configurations. It is lower with fewer changes used and more observers
+     * placed.
+     */
     int cost(Branch here) {
         int cost = 0;
         for (int i = 0; i < looks.length; i++) {
@@ -182,7 +192,7 @@ final class Window {
         return !each.changes() ? looks : each.kind() == Kind.CAS ? swaps : changes;
     }
 
-    /** True if one of these began too late to be hidden. */
+    /** Whether one of these steps was invoked too late to be hidden. */
     private boolean isDuty(long slots, int word, int boundary) {
         for (long left = slots; left != 0; left &= left - 1) {
             int slot = word * Long.SIZE + Long.numberOfTrailingZeros(left);
@@ -193,7 +203,7 @@ final class Window {
         return false;
     }
 
-    /** True if a step that is left to {@code b} could be hidden there, and not with that boundary. */
+    /** Whether an unplaced step of {@code b} can be hidden with its boundary, but not with this earlier one. */
     private boolean isHiddenLess(int boundary, Branch b) {
         for (int i = 0; i < openCount; i++) {
             int call = steps.get(open[i]).callAt();

@@ -5,8 +5,9 @@ import io.flotilla.sim.work.Operation;
 import org.agrona.collections.LongHashSet;
 
 /**
- * {@link Invariant#ACKNOWLEDGED_STAYS}, {@link Invariant#NO_PHANTOMS} and half of {@link Invariant#CALLS_END}: what was acknowledged is in the oracle at its index, with its term and its answer; what was refused is not and never
- * will be; no proposal is in the log twice.
+ * {@link Invariant#ACKNOWLEDGED_STAYS}, {@link Invariant#NO_PHANTOMS} and part of {@link Invariant#CALLS_END}. An
+ * acknowledged command is committed at its index, with its term and result. A rejected one is never committed. No
+ * proposal is committed twice.
  */
 final class AckedIsCommitted implements Checker.OnAnswer, Checker.OnCommit {
     private final LongHashSet refused = new LongHashSet();

@@ -9,7 +9,7 @@ import io.flotilla.sim.work.Operation;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** {@link AckedIsCommitted} and {@link Linearizable}: what clients are told. */
+/** {@link AckedIsCommitted} and {@link Linearizable}: the results that clients receive. */
 class AnswerChecksTest {
     /** Committed: "a" at 3 and "b" at 4, of term 2; both are applied by replica 1. */
     private static Tap committed() {
@@ -197,7 +197,7 @@ class AnswerChecksTest {
         Operation beside = stale(tap, 2);
         succeeds(tap, stale(tap, 2), 4, 0, 0);
         succeeds(tap, stale(tap, 3), 1, 0, 0); // another replica
-        succeeds(tap, beside, 3, 0, 0); // asked before 4 was shown
+        succeeds(tap, beside, 3, 0, 0); // invoked before 4 was read
         breaks(
                 Invariant.FRESH_READS,
                 "saw 3, and 4 had been read there before",
@@ -205,7 +205,7 @@ class AnswerChecksTest {
         Tap again = committed();
         succeeds(again, stale(again, 2), 4, 0, 0);
         again.facts.onStart(again.hostOf(2), GROUP, 2);
-        succeeds(again, stale(again, 2), 3, 0, 0); // its machine begins anew
+        succeeds(again, stale(again, 2), 3, 0, 0); // its state machine has restarted
     }
 
     @Test

@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** {@link StateMachineSafety}: what machines apply, and what comes of it. */
+/** {@link StateMachineSafety}: the commands that state machines apply, and their results. */
 class ApplyChecksTest {
-    /** Committed: a founding entry, an empty one, commands "a" at 3 and "b" at 4, an empty one, "c" at 6. Replica 3 has up to 4 durably. */
+    /** Committed: the bootstrap entry, an empty one, commands "a" at 3 and "b" at 4, an empty one, "c" at 6. Replica 3 has up to 4 durably. */
     private static Tap committed() {
         Tap tap = Tap.led();
         for (long replica = 1; replica <= 3; replica++) {

@@ -5,11 +5,14 @@ import io.flotilla.sim.World;
 import io.flotilla.sim.work.Operation;
 import org.agrona.collections.Long2LongHashMap;
 
-/** {@link Invariant#NO_PHANTOMS} and {@link Invariant#ISOLATION}: nothing is committed that nobody asked for, and a proposal is forwarded by the host that was asked and no other: it makes one hop. */
+/**
+ * {@link Invariant#NO_PHANTOMS} and {@link Invariant#ISOLATION}: every committed command was proposed by a client.
+ * Only the host that received a proposal forwards it, so it makes one hop.
+ */
 final class Asked implements Checker.OnCall, Checker.OnForward, Checker.OnCommit {
     private static final long NOBODY = 0;
 
-    /** By command: which host was asked. */
+    /** By command, the host that received it. */
     private final Long2LongHashMap hosts = new Long2LongHashMap(NOBODY);
     /** By session command: one bit for each host that was asked to repeat it. */
     private final Long2LongHashMap repeats = new Long2LongHashMap(NOBODY);

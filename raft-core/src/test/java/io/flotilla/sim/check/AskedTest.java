@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** {@link Asked}: what is committed was asked for, and forwarded by who was asked. */
+/** {@link Asked}: committed commands were proposed, and were forwarded only by the host that received them. */
 class AskedTest {
     private static final byte[] COMMAND = "a".getBytes(StandardCharsets.UTF_8);
 

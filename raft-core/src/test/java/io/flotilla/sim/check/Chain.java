@@ -13,8 +13,9 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log as numbers: by index the term, a hash of the command (0 for what is no command), and a hash of everything up to there; and who belongs to the group. Two
- * logs that agree at an index agree up to it. It never forgets: compaction does not touch it. Not thread safe.
+ * A log as a hash chain. For each index it has the term, a hash of the command (0 for other entries), and a hash of
+ * the prefix, so two logs that agree at an index agree up to it. It also has the memberships. It is never compacted.
+ * Not thread safe.
  */
 public final class Chain {
     private static final long PRIME = 0x9E3779B97F4A7C15L;
@@ -25,7 +26,7 @@ public final class Chain {
     private long[] commands = new long[64];
     private SessionModel.@Nullable Step[] steps = new SessionModel.Step[64];
     private long last;
-    /** By the entries that made them, ascending. */
+    /** The memberships, ascending by index. */
     private final List<Members> members = new ArrayList<>(1);
 
     /** The content of an entry: its hash, the hash of a plain command or 0, and a decoded session entry. */
@@ -71,7 +72,7 @@ public final class Chain {
         return commands[(int) index];
     }
 
-    /** The members in force at {@code index}; null before the first entry that names any. */
+    /** The membership in effect at {@code index}; null before the first membership entry. */
     @Nullable
     Members members(long index) {
         for (int i = members.size() - 1; i >= 0; i--) {
@@ -119,13 +120,12 @@ public final class Chain {
                 index, MembershipCodec.decode(cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength())));
     }
 
-    /** As new. */
     void clear() {
         last = 0;
         members.clear();
     }
 
-    /** Begins anew behind {@code index}: what is left out is as another has it. */
+    /** Replaces this log with the entries of {@code other} up to {@code index}. */
     void begin(Chain other, long index) {
         clear();
         extendFrom(other, index);

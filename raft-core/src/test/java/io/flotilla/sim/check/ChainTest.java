@@ -9,7 +9,7 @@ import java.util.Arrays;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
-/** A {@link Chain} tells any two logs apart at the first entry in which they differ, and for ever after. */
+/** Two {@link Chain}s disagree from the first entry in which their logs differ. */
 class ChainTest {
     private static final int MANY = 1_000;
 

@@ -8,14 +8,17 @@ import io.flotilla.sim.World;
 import io.flotilla.sim.work.Operation;
 import io.flotilla.spi.RecoveredLog;
 
-/** An invariant. Implements those of the interfaces below that it has to hear of; a check that fails calls {@link World#violated}. */
+/**
+ * Checks an invariant. It implements the nested interfaces for the events that it needs, and calls {@link
+ * World#violated} on a failure.
+ */
 public interface Checker {
     /** A message leaves its host. */
     interface OnSend extends Checker {
         void onSend(World world, GroupFacts group, ReplicaFacts replica, MessageScan message);
     }
 
-    /** Term and vote of a replica became durable; the facts hold what was durable before. */
+    /** A replica's term and vote became durable. The facts still hold the previous values. */
     interface OnHardState extends Checker {
         void onHardState(World world, GroupFacts group, ReplicaFacts replica, long term, long vote);
     }
@@ -30,7 +33,7 @@ public interface Checker {
         void afterAppend(World world, GroupFacts group, ReplicaFacts replica, EntryBlock block);
     }
 
-    /** A durable log is about to be emptied, and to begin anew behind an entry that is known to be committed. */
+    /** A durable log is about to be reset, to restart after a committed entry. */
     interface OnBegin extends Checker {
         void onBegin(World world, GroupFacts group, ReplicaFacts replica, LogStart start);
     }
@@ -46,14 +49,14 @@ public interface Checker {
         void onForward(World world, SimHost host, GroupFacts group, long command);
     }
 
-    /** A replica spoke as leader of a term for the first time. */
+    /** A replica sent its first message as the leader of a term. */
     interface OnLeader extends Checker {
         void onLeader(World world, GroupFacts group, ReplicaFacts replica, long term);
     }
 
-    /** Entries are committed that were not known to be; {@code source} has them, the oracle does not yet. */
+    /** New entries are known to be committed. {@code source} has them; the oracle does not yet. */
     interface OnCommit extends Checker {
-        /** @param term in which they are said to be committed */
+        /** @param term the term in which they are reported as committed */
         void onCommit(World world, GroupFacts group, ReplicaFacts teller, long index, long term, Chain source);
     }
 
@@ -61,7 +64,7 @@ public interface Checker {
     interface OnApply extends Checker {
         /**
          * @param command hash of the command
-         * @param state hash of the machine's state after it; 0 if the machine has none
+         * @param state hash of the state after it; 0 if the state machine provides none
          * @param answer hash of its answer
          */
         void onApply(
@@ -73,17 +76,17 @@ public interface Checker {
         void onOpen(World world, GroupFacts group, ReplicaFacts replica, RecoveredLog recovered);
     }
 
-    /** A batch became durable on a host: a good moment to look at what it says of itself. */
+    /** A batch became durable on a host, which is the occasion to check the host's status. */
     interface OnLook extends Checker {
         void onLook(World world, SimHost host, GroupFacts group, ReplicaFacts replica);
     }
 
-    /** A client asks something. */
+    /** A client invokes an operation. */
     interface OnCall extends Checker {
         void onCall(World world, GroupFacts group, Operation operation);
     }
 
-    /** A client has its answer, or knows that none will come. */
+    /** An operation has completed, or its host has died. */
     interface OnAnswer extends Checker {
         void onAnswer(World world, GroupFacts group, Operation operation);
     }

@@ -10,10 +10,11 @@ import io.flotilla.spi.RecoveredLog;
 import java.util.List;
 
 /**
- * All invariants, and who hears of what.
+ * Dispatches events to all checkers.
  *
- * <p>An {@link Invariant} has its class here or is checked where the fact is seen: by {@code SimStore}, {@code SimAgents} and {@code Clients}, and what holds in
- * peace by {@code Liveness} and {@code AtRest}. {@link SessionModel} makes them apply to sessions.
+ * <p>An {@link Invariant} either has a class here, or is checked where the fact is observed: in {@code SimStore},
+ * {@code SimAgents} and {@code Clients}, or during recovery in {@code Liveness} and {@code AtRest}. {@link
+ * SessionModel} extends the checks to sessions.
  */
 public final class Checkers {
     private final World world;
@@ -32,7 +33,7 @@ public final class Checkers {
     private final Checker.OnCall[] onCall;
     private final Checker.OnAnswer[] onAnswer;
 
-    /** All of them, fresh, for one world. */
+    /** Creates all checkers for one world. */
     public Checkers(World world) {
         this.world = world;
         List<Checker> all = List.of(
@@ -150,14 +151,14 @@ public final class Checkers {
         }
     }
 
-    /** A client asks something. */
+    /** A client invokes an operation. */
     public void onCall(GroupFacts group, Operation operation) {
         for (Checker.OnCall checker : onCall) {
             checker.onCall(world, group, operation);
         }
     }
 
-    /** A client has its answer, or knows that none will come. */
+    /** An operation has completed, or its host has died. */
     public void onAnswer(GroupFacts group, Operation operation) {
         for (Checker.OnAnswer checker : onAnswer) {
             checker.onAnswer(world, group, operation);

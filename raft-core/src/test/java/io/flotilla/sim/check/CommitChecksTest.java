@@ -11,7 +11,7 @@ import io.flotilla.model.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** {@link CommitRule}, and how the {@link Facts} make the oracle: from disks, and only ever longer. */
+/** {@link CommitRule}, and how the {@link Facts} extend the oracle from the disks. */
 class CommitChecksTest {
     @Test
     void whatAQuorumHasDurablyMayBeCommittedAndOneLessMayNot() {
@@ -110,7 +110,7 @@ class CommitChecksTest {
         assertThat(tap.group.committed().last()).isEqualTo(3);
     }
 
-    /** Its heartbeats told nobody before it lost its term, and the next one is of the next term that it leads. */
+    /** The leader lost its term before a heartbeat carried the commit index, and next sends it in a later term. */
     @Test
     void whatALeaderCommittedInAnEarlierTermItMayTellLater() {
         Tap tap = Tap.led();
@@ -159,7 +159,7 @@ class CommitChecksTest {
         tap.saves(1, commands(3, 2, "a", "b"));
         tap.saves(2, commands(3, 2, "a", "b"));
         tap.commits(1, 2, 3);
-        tap.commits(1, 2, 1); // old news
+        tap.commits(1, 2, 1); // a stale commit index
         tap.commits(1, 2, 4);
         assertThat(tap.group.committed().agrees(tap.disk(1), 4)).isTrue();
         assertThat(tap.group.committed().term(1)).isEqualTo(1);

@@ -3,8 +3,9 @@ package io.flotilla.sim.check;
 import io.flotilla.sim.World;
 
 /**
- * {@link Invariant#COMMIT_RULE} (thesis §3.6.2): committed is what a quorum has durably, up to an entry of the leader's own term. Whether the leader
- * itself has it on disk does not matter. Entry 1, the founding membership, is committed by being founded.
+ * {@link Invariant#COMMIT_RULE} (thesis §3.6.2): an entry is committed only if a quorum has stored it and an entry of
+ * the leader's term. The leader's own disk need not have it. Entry 1, the initial membership, is committed by the
+ * bootstrap.
  */
 final class CommitRule implements Checker.OnCommit {
     private static final long FOUNDING = 1;

@@ -3,9 +3,12 @@ package io.flotilla.sim.check;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.sim.World;
 
-/** {@link Invariant#COMMITTED_STAYS} and {@link Invariant#NO_HOLES}: a committed entry stays durable, neither overwritten nor cut off, on a quorum and wherever its replica knows that it is committed; and logs have no holes. */
+/**
+ * {@link Invariant#COMMITTED_STAYS} and {@link Invariant#NO_HOLES}: a committed entry stays durable on a quorum, and
+ * on every replica that knows of its commit. Logs have no gaps.
+ */
 final class CommittedStays implements Checker.BeforeAppend, Checker.AfterWrite {
-    /** The newest entry that the write replaces or cuts off and that was as committed; 0 for none. */
+    /** The highest committed index that the write overwrites or truncates; 0 for none. */
     private long replaced;
 
     @Override
@@ -28,7 +31,8 @@ final class CommittedStays implements Checker.BeforeAppend, Checker.AfterWrite {
     public void afterWrite(World world, GroupFacts group, ReplicaFacts replica) {
         long mustBe = replaced;
         replaced = 0;
-        // What it cuts without knowing was decided before others committed it, on a disk that is slow.
+        // On a slow disk, a truncation can land after others have committed the entries, without this replica's
+        // knowledge.
         long known = Math.min(mustBe, Math.max(replica.seenCommit, replica.applied));
         if (mustBe != 0
                 && (!replica.disk.agrees(group.committed, known) || !group.isOnQuorum(group.committed, mustBe))) {

@@ -3,8 +3,8 @@ package io.flotilla.sim.check;
 import io.flotilla.sim.World;
 
 /**
- * {@link Invariant#ELECTED} (thesis §3.4, §4.3): a majority of the members that the leader knew when it stood has voted for it, durably. Those were the last in its
- * log: what a leader appends is of its own term.
+ * {@link Invariant#ELECTED} (thesis §3.4, §4.3): a leader has the durable votes of a majority of the membership with
+ * which it campaigned. That is the last one in its log before the entries of its own term.
  */
 final class Elected implements Checker.OnLeader {
     @Override

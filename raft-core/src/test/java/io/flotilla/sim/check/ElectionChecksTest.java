@@ -13,7 +13,7 @@ import io.flotilla.model.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** {@link OneLeaderPerTerm}, {@link OneVotePerTerm}, {@link TermsNeverFall} and {@link LeaderCompleteness}: what breaks them, and what nearly does. */
+/** {@link OneLeaderPerTerm}, {@link OneVotePerTerm}, {@link TermsNeverFall} and {@link LeaderCompleteness}: violations and near misses. */
 class ElectionChecksTest {
     private static Message.PreVoteResponse preVote(long voter, long term, boolean granted) {
         return new Message.PreVoteResponse(GROUP, UID, voter, Tap.other(voter), term, granted);
@@ -39,7 +39,7 @@ class ElectionChecksTest {
         tap.says(heartbeat(1, 2, 0));
         tap.elects(2, 3);
         tap.elects(1, 4);
-        tap.says(heartbeat(1, 2, 0)); // was held back somewhere
+        tap.says(heartbeat(1, 2, 0)); // a delayed message
         tap.says(heartbeat(1, 4, 0));
         assertThat(tap.group.leaders.get(2)).isEqualTo(1);
         assertThat(tap.group.leaders.get(3)).isEqualTo(2);

@@ -30,8 +30,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be known of all groups from outside, kept up to date as things happen, and told to the checkers: what hosts say (every message as it leaves), what
- * their disks hold (every batch as it becomes durable), what their state machines do.
+ * The externally observed state of all groups. It follows every message as it is sent, every batch as it becomes
+ * durable, and every state machine call, and passes them to the checkers.
  */
 public final class Facts {
     private final World world;
@@ -67,7 +67,7 @@ public final class Facts {
         return groups[(int) id - 1];
     }
 
-    /** True if every founder of the group has taken part: an entry of some leader is on its disk. */
+    /** Whether every initial member has been active: it has stored an entry of some leader. */
     public boolean isFounded(long id) {
         for (ReplicaFacts replica : group(id).replicas) {
             if (group(id).isFounder(replica.id) && replica.disk.last() < FOUNDED) {
@@ -195,13 +195,13 @@ public final class Facts {
         world.checkers().onSend(group, replica, message);
     }
 
-    /** A read that is refused (index 0) may be refused by anybody. */
+    /** Any replica may reject a ReadIndex request (index 0). */
     private static boolean isLeaders(MessageScan message) {
         return message.kind().isFromLeader()
                 && (message.kind() != MessageKind.READ_INDEX_RESPONSE || message.second() != 0);
     }
 
-    /** Somebody says that everything up to {@code index} is committed, which nobody said before. */
+    /** Extends the oracle, because a replica is the first to report {@code index} as committed. */
     private void advance(GroupFacts group, ReplicaFacts teller, long index, long term) {
         Chain source = source(group, index);
         if (source == null) {
@@ -235,7 +235,7 @@ public final class Facts {
         return null;
     }
 
-    /** A host was told that these replicas of its are removed, and has said that it has written that down. */
+    /** A host has durably deleted these replicas. */
     public void onRemoved(List<ReplicaKey> keys) {
         for (ReplicaKey key : keys) {
             group(key.groupId()).replica(key.replicaId()).gone = true;
@@ -284,7 +284,10 @@ public final class Facts {
         }
     }
 
-    /** The log of a replica begins anew behind what a snapshot stands for. Who made that has said less, perhaps, than it knew to be committed. */
+    /**
+     * A replica's log restarts after a snapshot. The snapshot's source may have known of commits that it never
+     * announced.
+     */
     private void begin(GroupFacts group, ReplicaFacts replica, LogStart start) {
         if (start.index() > group.committed.last()) {
             replica.mayHaveCommitted = Math.max(replica.mayHaveCommitted, start.index());
@@ -297,7 +300,7 @@ public final class Facts {
         replica.disk.begin(group.committed, start.index());
     }
 
-    /** Before a replica moves on from a term that it led: what it could have committed in it. */
+    /** Before a former leader changes its term, records how far it could have committed. */
     private static void ceaseToLead(GroupFacts group, ReplicaFacts replica, long newTerm) {
         if (replica.ledTerm != 0 && newTerm > replica.durableTerm && replica.ledTerm == replica.durableTerm) {
             replica.mayHaveCommitted = Math.max(replica.mayHaveCommitted, group.quorumIndexOf(replica.ledTerm));
@@ -321,7 +324,7 @@ public final class Facts {
         world.note(host.number());
     }
 
-    /** A log store says what it has of a replica, which is about to begin with it. */
+    /** A log store has recovered a replica's state, from which the replica is about to start. */
     public void onRecovered(RecoveredLog log) {
         GroupFacts group = group(log.key().groupId());
         ReplicaFacts replica = group.replica(log.key().replicaId());
@@ -335,12 +338,12 @@ public final class Facts {
         return recovered.stream().anyMatch(log -> log.key().equals(key));
     }
 
-    /** A replica begins a new life on a host. */
+    /** A replica starts on a host. */
     public void onStart(SimHost host, long groupId, long replicaId) {
         begin(group(groupId).replica(replicaId, host));
     }
 
-    /** A replica that was heard of before begins a new life. */
+    /** A known replica restarts. */
     public void onStart(long groupId, long replicaId) {
         begin(group(groupId).replica(replicaId));
     }
@@ -352,7 +355,7 @@ public final class Facts {
         replica.seenApplied = 0;
     }
 
-    /** A state machine was made; its maker did not throw. */
+    /** A state machine was created successfully. */
     public void onMachineMade(long groupId, long replicaId) {
         ReplicaFacts replica = group(groupId).replica(replicaId);
         world.expect(
@@ -360,7 +363,7 @@ public final class Facts {
         replica.machineOpen = true;
     }
 
-    /** The engine closes a state machine, perhaps while that is {@code changing}. */
+    /** The engine closes a state machine. {@code changing} is whether an update or a sync is in progress. */
     public void onMachineClosing(long groupId, long replicaId, boolean changing) {
         world.expect(
                 !changing,
@@ -373,7 +376,7 @@ public final class Facts {
         group(groupId).replica(replicaId).machineOpen = false;
     }
 
-    /** True if a host has made a state machine of a group and not closed it. */
+    /** Whether a host has an open state machine of the group. */
     public boolean hasOpenMachine(SimHost host, long groupId) {
         for (ReplicaFacts replica : group(groupId).replicas) {
             if (replica.host == host.index() && replica.machineOpen) {
@@ -404,7 +407,10 @@ public final class Facts {
         replica.applied = index;
     }
 
-    /** A replica's disk lost everything; what its votes and acks were worth is gone with it. While groups are founded, one that never said anything may begin anew. */
+    /**
+     * A replica's disk was wiped, with its votes and acknowledged entries. During bootstrap, one that never sent a
+     * message may start again.
+     */
     public void onWipe(long groupId, long replicaId) {
         ReplicaFacts replica = group(groupId).replica(replicaId);
         boolean beginsAnew = world.shape().is(Setting.FOUNDING) && !replica.spoke;

@@ -17,7 +17,7 @@ import java.util.List;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
-/** What the {@link Facts} hear and keep, where no single rule is about it. */
+/** The bookkeeping of {@link Facts} that no single checker covers. */
 class FactsTest {
     private static final int MANY = 300;
 

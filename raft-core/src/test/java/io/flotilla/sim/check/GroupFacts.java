@@ -14,30 +14,30 @@ import java.util.function.Predicate;
 import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of one group from outside. */
+/** The externally observed state of one group. */
 public final class GroupFacts {
     final long id;
-    /** Those that were ever heard of, by id: the founders, and who came later. Where its host is gone a replica stays with what it had. */
+    /** All replicas ever seen, by id. A lost replica keeps its last known state. */
     ReplicaFacts[] replicas;
-    /** Until an entry says otherwise. */
+    /** The membership until the first membership entry. */
     private final Members founders;
 
     private long highestReplicaId;
-    /** What is committed: the oracle. */
+    /** The oracle: the committed log. */
     final Chain committed = new Chain();
-    /** Who led, by term. */
+    /** The leader of each term. */
     final Long2LongHashMap leaders = new Long2LongHashMap(0);
-    /** By index: the state of the machine after it, and its answer; 0 before anybody got there. */
+    /** By index, the hashes of the state and of the result; 0 until a replica applies that entry. */
     private long[] states = new long[64];
 
     private long[] answers = new long[64];
-    /** By index: the term in which somebody first said that it is committed. */
+    /** By index, the term in which the entry was first reported as committed. */
     private long[] commitTerms = new long[64];
 
     final SessionModel sessions = new SessionModel();
 
     long groupUid;
-    /** Index of the last command among what is committed. */
+    /** The index of the last committed command. */
     long committedCommand;
     /** The hosts, by index, to which another host has forwarded a membership change. */
     final BitSet askedToChange = new BitSet();
@@ -61,17 +61,17 @@ public final class GroupFacts {
         return groupUid;
     }
 
-    /** What is committed. */
+    /** The committed log. */
     public Chain committed() {
         return committed;
     }
 
-    /** Index of the last command among what is committed; 0 for none. */
+    /** The index of the last committed command; 0 for none. */
     public long committedCommand() {
         return committedCommand;
     }
 
-    /** A replica that was heard of. */
+    /** A known replica. */
     public ReplicaFacts replica(long replica) {
         ReplicaFacts found = find(replica);
         if (found == null) {
@@ -80,7 +80,7 @@ public final class GroupFacts {
         return found;
     }
 
-    /** A replica; null if nobody has heard of it. */
+    /** A replica; null if it is unknown. */
     @Nullable
     ReplicaFacts find(long replica) {
         if (replica >= 1 && replica <= replicas.length && replicas[(int) replica - 1].id == replica) {
@@ -94,7 +94,7 @@ public final class GroupFacts {
         return null;
     }
 
-    /** A replica that is on a host, and may not have been heard of before. */
+    /** Finds a replica, or adds it on that host. */
     ReplicaFacts replica(long replica, SimHost host) {
         ReplicaFacts found = find(replica);
         if (found == null) {
@@ -108,7 +108,7 @@ public final class GroupFacts {
         return found;
     }
 
-    /** Index of the host of a member that was heard of. */
+    /** The index of a known member's host. */
     public int hostOf(long replica) {
         return replica(replica).host;
     }
@@ -128,7 +128,7 @@ public final class GroupFacts {
         return founders.membership().contains(replica);
     }
 
-    /** The highest id that some log says was given out. */
+    /** The highest replica id that any log has assigned. */
     public long highestReplicaId() {
         return highestReplicaId;
     }
@@ -142,20 +142,21 @@ public final class GroupFacts {
         }
     }
 
-    /** The members in force in a log at {@code index}. */
+    /** The membership in effect in a log at {@code index}. */
     public Members members(Chain log, long index) {
         Members members = log.members(index);
         return members == null ? founders : members;
     }
 
-    /** The members, as far as is known to be committed. */
+    /** The newest membership that is known to be committed. */
     public Members members() {
         return members(committed, committed.last());
     }
 
     /**
-     * True if {@code index} of a log may be committed: a quorum has it. Where two configurations decide together, who leads may have ended that since
-     * without having told anybody: then both have the entry with which it began, and the one that stays has the index.
+     * Whether a quorum has {@code index} of this log, so that it may be committed. In joint consensus, the leader may
+     * already have appended the final membership without sending it. So it suffices that both configurations have the
+     * joint entry, and the new one has the index.
      */
     boolean isOnQuorum(Chain log, long index) {
         Members members = members(log, index);
@@ -168,7 +169,7 @@ public final class GroupFacts {
         return found != null && found.disk.agrees(log, index);
     }
 
-    /** True if those can decide whatever comes of the changes of members that some log knows of. */
+    /** Whether those replicas form a quorum for every outcome of the membership changes in any log. */
     public boolean canDecide(Predicate<ReplicaFacts> those) {
         LongPredicate able = replica -> {
             ReplicaFacts found = find(replica);
@@ -200,7 +201,7 @@ public final class GroupFacts {
                                                 .containsKey(kept.id)));
     }
 
-    /** Notes in which term {@code index}, the next one, is said to be committed. */
+    /** Records the term in which the next index is reported as committed. */
     void committedIn(int index, long term) {
         if (index >= commitTerms.length) {
             commitTerms = Arrays.copyOf(commitTerms, Math.max(index + 1, commitTerms.length * 2));
@@ -217,7 +218,7 @@ public final class GroupFacts {
         return index;
     }
 
-    /** Notes the state after {@code index}; the state that somebody had there before, which must be the same. */
+    /** Records the state after {@code index} unless one is recorded, and returns the recorded one. */
     long stateAt(int index, long state) {
         if (index >= states.length) {
             states = Arrays.copyOf(states, Math.max(index + 1, states.length * 2));
@@ -228,7 +229,7 @@ public final class GroupFacts {
         return states[index];
     }
 
-    /** Notes the answer to the command at {@code index}; the answer that somebody gave before. */
+    /** Records the result at {@code index} unless one is recorded, and returns the recorded one. */
     long answerAt(int index, long answer) {
         if (index >= answers.length) {
             answers = Arrays.copyOf(answers, Math.max(index + 1, answers.length * 2));

@@ -1,8 +1,11 @@
 package io.flotilla.sim.check;
 
-/** What must hold in every run, whatever is done to it. A {@link io.flotilla.sim.Violation} begins with the one that does not. */
+/**
+ * The invariants of every run. The message of a {@link io.flotilla.sim.Violation} starts with the one that was
+ * violated.
+ */
 public enum Invariant {
-    // who leads
+    // elections
     /** Thesis Figure 3.2. */
     ELECTION_SAFETY("a term has one leader"),
     /** Thesis §3.4, §4.3. */
@@ -12,7 +15,7 @@ public enum Invariant {
     /** Thesis §3.8. */
     PERSIST_BEFORE_PROMISE("what a vote or an acknowledgement promises is on disk before it leaves"),
 
-    // what logs hold
+    // logs
     /** Thesis Figure 3.2. */
     LEADER_APPEND_ONLY("a leader never overwrites its own log"),
     /** Thesis Figure 3.2. */
@@ -27,17 +30,17 @@ public enum Invariant {
     NO_HOLES("a log has every index between its first and its last"),
     LOCAL_ORDER("a replica applies no more than is committed, and neither index falls"),
 
-    // who belongs to a group
+    // membership
     /** Thesis §4.3. */
     ONE_CHANGE("members change step by step, and each step is committed before the next"),
     GONE_FOR_GOOD("a replica that was removed, or whose disk was lost, never comes back, and nobody gets its id"),
 
-    // what state machines do
+    // state machines
     /** Thesis Figure 3.2. */
     STATE_MACHINE_SAFETY("every machine applies the committed commands, in order and once"),
     DETERMINISM("the same commands make the same state and the same answers"),
 
-    // what callers see
+    // clients
     LINEARIZABLE("every operation takes effect at one moment between its call and its answer"),
     FRESH_READS("a read sees all that was committed or shown before it was asked"),
     APPLIED_ONCE("a command that was asked for once is committed once"),
@@ -45,7 +48,7 @@ public enum Invariant {
     NO_PHANTOMS("what was refused, or never asked for, is not committed"),
     CALLS_END("every call ends once, in time, with what belongs to it"),
 
-    // what hosts do
+    // hosts
     LIVENESS("hosts that reach each other serve their groups, and soon"),
     NO_VAIN_WORK("nobody stands, leads or works where nothing can come of it"),
     BOUNDED("what a host holds has a limit, and is given back when it is done"),
@@ -73,7 +76,7 @@ public enum Invariant {
         this.sentence = sentence;
     }
 
-    /** Its name and what it says, as failures begin. */
+    /** Its name and description, with which failure messages start. */
     @Override
     public String toString() {
         return name() + " (" + sentence + ")";

@@ -3,7 +3,7 @@ package io.flotilla.sim.check;
 import io.flotilla.codec.MessageScan;
 import io.flotilla.sim.World;
 
-/** {@link Invariant#ISOLATION}: what is said in the name of a group is of its present incarnation, and goes from one member to another. */
+/** {@link Invariant#ISOLATION}: a group's messages carry its current incarnation, and go from one member to another. */
 final class Isolation implements Checker.OnSend {
     @Override
     public void onSend(World world, GroupFacts group, ReplicaFacts replica, MessageScan message) {

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.Message;
 import org.junit.jupiter.api.Test;
 
-/** {@link Isolation}, and what the {@link Facts} see of it: who may speak for whom, and to whom. */
+/** {@link Isolation}, and the checks in {@link Facts} of a message's sender. */
 class IsolationTest {
     private static Message from1(long groupUid, long to) {
         return new Message.HeartbeatResponse(GROUP, groupUid, 1, to, 2, 0);

@@ -4,9 +4,9 @@ import io.flotilla.sim.World;
 import io.flotilla.sim.work.Operation;
 
 /**
- * {@link Invariant#LINEARIZABLE} and {@link Invariant#FRESH_READS}, with the log as witness: a write happened at its index, a read between the index that its replica had applied and the next. The
- * order of these moments agrees with the order in which clients saw operations end and begin; a read sees all that was committed
- * when it began.
+ * {@link Invariant#LINEARIZABLE} and {@link Invariant#FRESH_READS}, checked by log index. A write takes effect at its
+ * index, and a read right after its replica's applied index. That order must agree with the real-time order of the
+ * operations, and a read must see all that was committed when it began.
  */
 final class Linearizable implements Checker.OnCall, Checker.OnAnswer {
     private final org.agrona.collections.Long2LongHashMap newest = new org.agrona.collections.Long2LongHashMap(0);

@@ -7,8 +7,8 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 
 /**
- * {@link Invariant#LOCAL_ORDER} and {@link Invariant#STAYS_UP}: the pointers that a replica tells of itself are in order and do not fall while it lives; and no replica takes no part unless something
- * was done to it.
+ * {@link Invariant#LOCAL_ORDER} and {@link Invariant#STAYS_UP}: the indexes that a replica reports are in order, and
+ * never decrease while it runs. No replica fails without an injected fault.
  */
 final class LocalOrder implements Checker.OnLook {
     @Override
@@ -21,7 +21,7 @@ final class LocalOrder implements Checker.OnLook {
         try {
             info = node.info(group.id);
         } catch (FlotillaException.UnknownGroup e) {
-            return; // stopped, and its last write was under way
+            return; // it was stopped with its last write in flight
         }
         if (info.replicaId() == replica.id) {
             if (replica.witness && info.status().equals("starting")) {

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** {@link LocalOrder}: what a replica says of itself. */
+/** {@link LocalOrder}: the status that a replica reports. */
 class LocalOrderTest {
     private static final Membership VOTERS = Membership.ofVoters(new TreeMap<>(Map.of(1L, "h3")));
     private static final LeaderInfo NOBODY = new LeaderInfo(1, 0, "", 1);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** {@link LeaderAppendOnly}, {@link LogMatching} and {@link CommittedStays}: logs as they stand on disks. */
+/** {@link LeaderAppendOnly}, {@link LogMatching} and {@link CommittedStays}: the durable logs. */
 class LogChecksTest {
     @Test
     void aLeaderDoesNotOverwriteItsOwnLog() {
@@ -94,7 +94,10 @@ class LogChecksTest {
                 () -> kept.saves(2, empty(2, 2), empty(3, 3)));
     }
 
-    /** A cut that was decided before others committed, by a replica that knows nothing of that, may reach its disk late. */
+    /**
+     * A truncation may reach the disk after others have committed the entries, if its replica does not know of that
+     * commit.
+     */
     @Test
     void whatIsCommittedElsewhereMayBeReplacedWhereNobodyKnewAndAQuorumKeepsIt() {
         Tap tap = committed();

@@ -4,7 +4,10 @@ import io.flotilla.model.EntryBlock;
 import io.flotilla.sim.World;
 import org.agrona.collections.Long2LongHashMap;
 
-/** {@link Invariant#LOG_MATCHING} (thesis Figure 3.2): logs that have an entry of the same index and term are equal up to it. One per group and term is remembered by its end. */
+/**
+ * {@link Invariant#LOG_MATCHING} (thesis Figure 3.2): logs that have an entry of the same index and term are equal up
+ * to it. It keeps a prefix hash for each group, index and term.
+ */
 final class LogMatching implements Checker.AfterAppend {
     private final Long2LongHashMap hashes = new Long2LongHashMap(0);
 

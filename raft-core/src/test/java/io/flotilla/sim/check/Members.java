@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
-/** Who belongs to a group from some entry of a log on, and what a majority of them is: counted here, not by the engine. Immutable. */
+/** A membership and the index of its entry. It computes majorities independently of the engine. Immutable. */
 public final class Members {
     private final long index;
     private final Membership membership;
     private final long[] staying;
     private final long[] outgoing;
 
-    /** @param index of the entry that made it */
+    /** @param index of its entry */
     Members(long index, Membership membership) {
         this.index = index;
         this.membership = membership;
@@ -31,7 +31,7 @@ public final class Members {
         return ids.stream().mapToLong(Long::longValue).toArray();
     }
 
-    /** Index of the entry that made it. */
+    /** The index of its entry. */
     long index() {
         return index;
     }
@@ -40,22 +40,22 @@ public final class Members {
         return membership;
     }
 
-    /** True if there is one, which decides alone. */
+    /** Whether there is only one voter. */
     boolean isAlone() {
         return staying.length == 1 && outgoing.length == 0;
     }
 
-    /** True if those are a majority; while two configurations must both agree, one of each (thesis §4.3). */
+    /** Whether those are a majority; in joint consensus, of both configurations (thesis §4.3). */
     boolean agree(LongPredicate those) {
         return isMajority(staying, those) && (outgoing.length == 0 || isMajority(outgoing, those));
     }
 
-    /** True if those are a majority of the configuration that stays. */
+    /** Whether those are a majority of the incoming (or only) configuration. */
     public boolean stayingAgree(LongPredicate those) {
         return isMajority(staying, those);
     }
 
-    /** As {@link #agree}, also when the change under way is done. */
+    /** As {@link #agree}, both now and after the change in progress. */
     boolean agreeNowAndThen(LongPredicate those) {
         TreeSet<Long> targets = new TreeSet<>();
         for (Map.Entry<Long, Member> member : membership.members().entrySet()) {
@@ -77,7 +77,7 @@ public final class Members {
         return 2 * count > members.length;
     }
 
-    /** Who is what, in words. */
+    /** Describes the members and their roles. */
     public static String words(Membership membership) {
         List<String> words = new ArrayList<>();
         membership

@@ -3,7 +3,10 @@ package io.flotilla.sim.check;
 import io.flotilla.model.LogStart;
 import io.flotilla.sim.World;
 
-/** {@link Invariant#NOTHING_LEFT_OUT} (Ongaro 2014, Figure 5.3): a log begins anew behind a committed entry, and only where it had not come so far. */
+/**
+ * {@link Invariant#NOTHING_LEFT_OUT} (Ongaro 2014, Figure 5.3): a snapshot resets a log only to a committed entry that
+ * the log lacks.
+ */
 final class NothingLeftOut implements Checker.OnBegin {
     @Override
     public void onBegin(World world, GroupFacts group, ReplicaFacts replica, LogStart start) {

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * {@link Invariant#ONE_CHANGE} (thesis §4.3) and {@link Invariant#GONE_FOR_GOOD}: an entry that changes the members follows one that is committed; who decides
- * changes by a joint entry only, which the next one ends; and who comes has an id that nobody had.
+ * {@link Invariant#ONE_CHANGE} (thesis §4.3) and {@link Invariant#GONE_FOR_GOOD}: a membership entry follows a
+ * committed one. Voters change only through a joint entry, which the next one ends. A new member has an unused id.
  */
 final class OneChange implements Checker.AfterAppend {
     @Override

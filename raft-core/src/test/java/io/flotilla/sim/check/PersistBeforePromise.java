@@ -4,7 +4,10 @@ import io.flotilla.codec.MessageScan;
 import io.flotilla.model.MessageKind;
 import io.flotilla.sim.World;
 
-/** {@link Invariant#PERSIST_BEFORE_PROMISE} (thesis §3.8): when a vote, an own request for votes or an append ack leaves, what it promises is on disk. */
+/**
+ * {@link Invariant#PERSIST_BEFORE_PROMISE} (thesis §3.8): a vote, a vote request or an acknowledgement is sent only
+ * once the state that it reveals is durable.
+ */
 final class PersistBeforePromise implements Checker.OnSend {
     @Override
     public void onSend(World world, GroupFacts group, ReplicaFacts replica, MessageScan message) {

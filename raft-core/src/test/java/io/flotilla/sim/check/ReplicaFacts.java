@@ -2,7 +2,7 @@ package io.flotilla.sim.check;
 
 import org.agrona.collections.Long2LongHashMap;
 
-/** What is known of one replica from outside. */
+/** The externally observed state of one replica. */
 public final class ReplicaFacts {
     final long id;
     /** Index of the host that holds it, from 0. */
@@ -11,7 +11,7 @@ public final class ReplicaFacts {
     final Chain disk = new Chain();
     long durableTerm;
     long durableVote;
-    /** The newest term in which it spoke as leader. */
+    /** The newest term in which it sent a message as the leader. */
     long ledTerm;
     /** The newest term in which it asked for votes, and the last index of its log then. */
     long stoodTerm;
@@ -19,25 +19,28 @@ public final class ReplicaFacts {
     long stoodLast;
     /** Whom it voted for, by term. */
     final Long2LongHashMap votes = new Long2LongHashMap(0);
-    /** Its state machine was made, and not closed. */
+    /** Whether its state machine is open. */
     boolean machineOpen;
-    /** Counts the lives of its state machine. */
+    /** The number of its starts. */
     long lives;
-    /** Index of the last command that its state machine applied in its present life. */
+    /** The index of the last command that its state machine applied since its last start. */
     long applied;
 
-    /** Up to here it may have committed in terms that it led, as far as what was durable then allows. */
+    /** The highest index that it could have committed in the terms that it led. */
     long mayHaveCommitted;
 
     long seenCommit;
     long seenApplied;
-    /** It has sent something: others may rely on it. */
+    /** Whether it has sent a message, on which others may rely. */
     boolean spoke;
-    /** Its disk lost everything: what is known here is what it was before, and it may take part no more. */
+    /** Whether its disk was wiped, so that it must stay inactive. The other fields keep the state from before. */
     boolean lost;
-    /** Its host has written down that the group has removed it, or holds nothing of it any more where members change: another may take its place there. */
+    /**
+     * Whether its host has persisted its removal, or was wiped in a run with membership changes. Another replica may
+     * then take its place.
+     */
     boolean gone;
-    /** Its host has written something of it. */
+    /** Whether its host has written to its log. */
     boolean written;
     /** Its host joins the group only as a witness. */
     boolean witness;
@@ -51,7 +54,7 @@ public final class ReplicaFacts {
         return id;
     }
 
-    /** Index of the last command applied in this life of its state machine. */
+    /** The index of the last command that its state machine applied since its last start. */
     public long applied() {
         return applied;
     }
@@ -65,7 +68,7 @@ public final class ReplicaFacts {
         return durableTerm;
     }
 
-    /** The newest term in which it spoke as leader. */
+    /** The newest term in which it sent a message as the leader. */
     public long ledTerm() {
         return ledTerm;
     }
@@ -79,7 +82,7 @@ public final class ReplicaFacts {
         return lost;
     }
 
-    /** True while others may rely on it: neither its host nor its group has given it up. */
+    /** Whether it is neither lost nor removed. */
     public boolean isThere() {
         return !lost && !gone;
     }

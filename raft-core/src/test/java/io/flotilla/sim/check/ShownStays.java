@@ -5,13 +5,16 @@ import io.flotilla.sim.work.Operation;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What a state machine shows does not go back in its life: a stale read may be old, but no older than what had been read from the same replica before it was asked. */
+/**
+ * Reads of one state machine instance are monotonic: a stale read is no older than any read of that instance that
+ * completed before it began.
+ */
 final class ShownStays implements Checker.OnCall, Checker.OnAnswer {
-    /** The newest index that a life of a replica's machine has shown. */
+    /** The highest index that was read from one instance of a replica's state machine. */
     private record Shown(ReplicaFacts replica, long life, long index) {}
 
     private final Map<ReplicaFacts, Shown> newest = new HashMap<>();
-    /** Reads under way, and what had been shown when they were asked. */
+    /** The reads in flight, with the highest index read before each began. */
     private final Map<Operation, Shown> asked = new HashMap<>();
 
     @Override

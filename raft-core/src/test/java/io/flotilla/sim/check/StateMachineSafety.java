@@ -3,8 +3,9 @@ package io.flotilla.sim.check;
 import io.flotilla.sim.World;
 
 /**
- * {@link Invariant#STATE_MACHINE_SAFETY} (thesis Figure 3.2) and {@link Invariant#DETERMINISM}: every state machine applies the committed commands in order, without a gap, once a life; at equal index
- * all have the same state and gave the same answer.
+ * {@link Invariant#STATE_MACHINE_SAFETY} (thesis Figure 3.2) and {@link Invariant#DETERMINISM}: every state machine
+ * instance applies the committed commands in order, once and without gaps. At equal indexes, all have the same state
+ * and result.
  */
 final class StateMachineSafety implements Checker.OnApply {
     @Override

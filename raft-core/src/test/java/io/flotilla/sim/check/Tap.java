@@ -31,8 +31,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the {@link Facts} what a test says has happened in a world where nothing else does: what became durable, what was said, what was
- * applied. All checkers listen. Every replica of group 1 lives on a host of its own.
+ * Feeds scripted writes, messages and applied commands to the {@link Facts} of an otherwise idle world, with all
+ * checkers on. Each replica of group 1 has its own host.
  */
 final class Tap {
     static final long GROUP = 1;
@@ -52,7 +52,7 @@ final class Tap {
         group = facts.group(GROUP);
     }
 
-    /** Every replica has the founding entry, of term 1. */
+    /** Every replica has the bootstrap entry, of term 1. */
     static Tap founded(int voters) {
         Tap tap = new Tap(voters);
         for (long replica = 1; replica <= voters; replica++) {
@@ -71,7 +71,7 @@ final class Tap {
         return tap;
     }
 
-    /** {@code replica} stands, everybody votes for it, and it speaks as leader. */
+    /** {@code replica} campaigns, gets all votes, and sends a heartbeat. */
     void elects(long replica, long term) {
         for (ReplicaFacts voter : group.replicas) {
             saves(voter.id, term, replica);
@@ -80,7 +80,7 @@ final class Tap {
         says(heartbeat(replica, term, 0));
     }
 
-    /** It asks for votes, truthfully. */
+    /** Sends a vote request that matches the replica's log. */
     void stands(long replica, long term) {
         Chain log = disk(replica);
         says(new Message.RequestVote(
@@ -104,7 +104,7 @@ final class Tap {
         savesUnasked(replica, state, blocks);
     }
 
-    /** Somebody asked the host of {@code replica} for what is in it. */
+    /** Registers a proposal at the host of {@code replica} for each command in the block. */
     private void askFor(long replica, EntryBlock block) {
         EntryCursor cursor = new EntryCursor();
         cursor.wrap(block);
@@ -117,7 +117,7 @@ final class Tap {
         }
     }
 
-    /** A client asks the host of {@code replica} for a command. */
+    /** A client proposes a command at the host of {@code replica}. */
     void asks(long replica, byte[] command) {
         Operation operation = Operation.propose(GROUP, command, "a command");
         operation.ask(hostOf(replica));
@@ -128,7 +128,7 @@ final class Tap {
         return world.hosts().get(group.replica(replica).host);
     }
 
-    /** Term and vote (null: as they were) and blocks became durable, whether or not anybody asked for what is in them. */
+    /** As {@code saves}, without registering proposals. A null {@code state} leaves the term and vote unchanged. */
     void savesUnasked(long replica, @Nullable HardState state, EntryBlock... blocks) {
         WriteBatch batch = new WriteBatch();
         batch.writes().add(new LogWrite(new ReplicaKey(GROUP, replica), UID, 1, state, 0, List.of(blocks), 0));
@@ -140,7 +140,7 @@ final class Tap {
         says(message, message.from());
     }
 
-    /** A message leaves the host of a replica, whoever its sender is said to be. */
+    /** A message leaves the host of {@code fromHostOf}, regardless of its sender field. */
     void says(Message message, long fromHostOf) {
         FrameWriter writer = new FrameWriter();
         writer.begin(FrameWriter.typeOf(message));
@@ -170,12 +170,12 @@ final class Tap {
         facts.onFrame(hostOf(fromHostOf), 0, new UnsafeBuffer(frame), frame.length);
     }
 
-    /** A leader says how far the log is committed. */
+    /** A leader announces its commit index. */
     void commits(long replica, long term, long index) {
         says(heartbeat(replica, term, index));
     }
 
-    /** A state machine applied a command, whose state afterwards and answer follow from it. */
+    /** A state machine applied a command. The state and result hashes are derived from the index. */
     void applies(long replica, long index, String command) {
         facts.onApply(GROUP, replica, index, hashOf(command), 10 * index, 10 * index + 1);
     }
@@ -184,7 +184,7 @@ final class Tap {
         return group.replica(replica).disk;
     }
 
-    /** Somebody else of the group. */
+    /** Another member of the group. */
     static long other(long replica) {
         return replica == 1 ? 2 : 1;
     }
@@ -201,7 +201,7 @@ final class Tap {
         return new Message.ReplicateAck(GROUP, UID, replica, leader, term, match);
     }
 
-    /** Entry 1, of term 1: three founders. */
+    /** Entry 1, of term 1, with three initial members. */
     static EntryBlock founding() {
         return founding(3);
     }
@@ -214,7 +214,7 @@ final class Tap {
         return Shape.plain().with(Setting.HOSTS, voters).with(Setting.VOTERS, voters);
     }
 
-    /** An entry that says who belongs to the group. */
+    /** A membership entry. */
     static EntryBlock members(Membership membership, long index, long term) {
         return EntryBlockBuilder.single(EntryKind.MEMBERSHIP, MembershipCodec.encode(membership), index, term, UID);
     }
@@ -237,7 +237,7 @@ final class Tap {
         return Chain.hashOf(new UnsafeBuffer(bytes), 0, bytes.length);
     }
 
-    /** What happens breaks a rule, and the words say which and how. */
+    /** Asserts that the action violates the invariant, with a message that contains the given text. */
     static void breaks(Invariant invariant, String words, ThrowingCallable happening) {
         assertThatThrownBy(happening)
                 .isInstanceOf(Violation.class)

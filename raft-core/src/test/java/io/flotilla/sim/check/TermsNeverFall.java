@@ -4,7 +4,10 @@ import io.flotilla.codec.MessageScan;
 import io.flotilla.model.MessageKind;
 import io.flotilla.sim.World;
 
-/** {@link Invariant#TERMS_NEVER_FALL}: a durable term never falls, and nobody tells a term that is not durable (a pre-vote names one that would be). */
+/**
+ * {@link Invariant#TERMS_NEVER_FALL}: a durable term never decreases, and no message carries a term that is not
+ * durable, except for the future term of a pre-vote.
+ */
 final class TermsNeverFall implements Checker.OnSend, Checker.OnHardState {
     @Override
     public void onSend(World world, GroupFacts group, ReplicaFacts replica, MessageScan message) {

@@ -1,4 +1,7 @@
-/** What must hold: the list is {@link io.flotilla.sim.check.Invariant}; {@link io.flotilla.sim.check.Checkers} has a class for most of them. */
+/**
+ * The invariant checkers. {@link io.flotilla.sim.check.Invariant} lists the invariants, and {@link
+ * io.flotilla.sim.check.Checkers} has a class for most of them.
+ */
 @NullMarked
 package io.flotilla.sim.check;
 

@@ -238,7 +238,7 @@ final class FleetHost {
         }
     }
 
-    /** One step worker takes no turn for this long, while the rest of the host runs. */
+    /** Hangs one step worker for this long, while the rest of the host runs. */
     void hangWorker(long ms) {
         if (isUp() && hangingWorker.isEmpty()) {
             hangingWorker =

@@ -6,16 +6,16 @@ import io.flotilla.sim.check.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A store that answers nothing costs its host the leaderships, as far as others can take them (E15, G26). */
+/** A host with a hung log store gives up its leaderships, if other hosts can take them. */
 final class StoreHangs implements Trial {
-    /** The engine gives a store five seconds, and looks every second. */
+    /** The engine's stall timeout is five seconds, and is checked every second. */
     private static final long PATIENCE_NS = 7_000_000_000L;
 
     private static final long TIMEOUTS = 5;
 
-    /** A group is handed over within so many answers, mostly. */
+    /** A transfer usually takes at most this many response times. */
     private static final long ANSWERS = 6;
-    /** Workers look after their store once in so long. */
+    /** The interval at which workers check their store. */
     private static final long LOOK_NS = 1_000_000_000L;
 
     @Override
@@ -35,7 +35,7 @@ final class StoreHangs implements Trial {
             world.runFor(peace.answerNs());
         }
         world.runFor(hangsNs);
-        // What was begun before the stall may have been answered, and have been all for a while.
+        // A write that began before the stall may have completed, with no other pending for a while.
         boolean owes = leader.storeOwesNs() >= PATIENCE_NS;
         world.expect(
                 !peace.isSteady() || !owes || peace.leaderOf(group) != leader,
@@ -46,7 +46,10 @@ final class StoreHangs implements Trial {
         peace.converge();
     }
 
-    /** As soon as its store answers the host is given all groups, and keeps them: what its workers noted while it was silent is over. */
+    /**
+     * Transfers all groups to the host once its store responds. It must keep them, so its workers must have cleared
+     * the stall.
+     */
     private static void handBack(World world, Liveness peace, SimHost host) {
         while (host.storeOwesNs() > 0) {
             world.runFor(peace.answerNs());

@@ -6,9 +6,9 @@ import io.flotilla.sim.check.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A store that is merely slow costs nobody a leadership (G26). */
+/** A store that is slow but not hung causes no leader change. */
 final class StoreIsSlow implements Trial {
-    /** A write takes so long, and so many commands come meanwhile: the store always owes something. */
+    /** The duration of each write. Commands arrive meanwhile, so the store always has work pending. */
     private static final long WRITE_NS = 1_500_000_000L;
 
     private static final int COMMANDS = 5;

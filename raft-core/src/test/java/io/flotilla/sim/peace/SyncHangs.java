@@ -9,9 +9,9 @@ import io.flotilla.sim.work.Operation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A host's machines on disk sync one after another; one that takes too long holds up the others for a while, and not for good (C12). */
+/** A host syncs its on-disk state machines one at a time. A hung sync delays the others only until a timeout. */
 final class SyncHangs implements Trial {
-    /** The engine is so patient with a sync, and looks every five seconds whether there is more to do. */
+    /** The engine's timeout for a sync, and also the interval at which it starts syncs. */
     private static final long PATIENCE_NS = 5_000_000_000L;
 
     @Override

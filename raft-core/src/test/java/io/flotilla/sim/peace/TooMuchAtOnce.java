@@ -8,7 +8,10 @@ import io.flotilla.sim.work.Operation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Large commands, asked for everywhere, more than a group may hold, while the disk takes nothing: what does not fit is refused, and what was taken is applied ({@link Invariant#BOUNDED}, J11). */
+/**
+ * While the leader's disk is stalled, all hosts propose more than the group's limit. The excess is rejected, and the
+ * rest is applied ({@link Invariant#BOUNDED}).
+ */
 final class TooMuchAtOnce implements Trial {
     private static final long STALL_NS = 2_500_000_000L;
     private static final int COMMANDS = 4;

@@ -3,9 +3,10 @@ package io.flotilla.sim.peace;
 import io.flotilla.sim.World;
 
 /**
- * Something that happens in peace, and what it may cost whom. One small class each, listed in {@link Trials}; the world is at peace again when it has run.
+ * One disturbance in the recovery phase, with checks of its effects. It leaves the world healthy again. {@link Trials}
+ * lists all of them.
  */
 interface Trial {
-    /** Makes it happen and judges it; a trial that does not fit the world does nothing. */
+    /** Runs the disturbance and its checks. Does nothing if it does not fit the world. */
     void run(World world, Liveness peace);
 }

@@ -3,9 +3,9 @@ package io.flotilla.sim.peace;
 import io.flotilla.sim.World;
 import java.util.List;
 
-/** All trials, in the order in which they are run; each seed draws some of each kind. */
+/** All liveness scenarios, in the order in which they run. Each seed draws some from each list. */
 final class Trials {
-    /** What happens to hosts, and between them. */
+    /** Faults of hosts and connections. */
     static final List<Trial> OF_HOSTS = List.of(
             new ConnectionBreaks(),
             new LeaderStops(),
@@ -23,7 +23,7 @@ final class Trials {
             new SavesShortenLogs(),
             new NothingToDo());
 
-    /** What users' code does. */
+    /** Faults of user code. */
     static final List<Trial> OF_USERS = List.of(
             new MachineHangs(),
             new SyncHangs(),
@@ -34,13 +34,13 @@ final class Trials {
 
     private Trials() {}
 
-    /** Draws some, and runs them. */
+    /** Runs a random subset. */
     static void run(List<Trial> all, World world, Liveness peace) {
         List<Trial> some =
                 all.stream().filter(trial -> world.numbers().chance(50)).toList();
         for (Trial trial : some) {
             trial.run(world, peace);
-            world.hosts().forEach(host -> host.machines().calm()); // what it had in mind for one that was never called
+            world.hosts().forEach(host -> host.machines().calm()); // cancels faults whose call never came
         }
     }
 }

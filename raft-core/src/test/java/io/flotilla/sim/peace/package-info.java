@@ -1,4 +1,7 @@
-/** What must work when the storm is over ({@link io.flotilla.sim.peace.Liveness}), and the trials of peace: one small class for each thing that happens in it, and what it may cost whom. */
+/**
+ * The recovery phase that follows fault injection ({@link io.flotilla.sim.peace.Liveness}), and its liveness
+ * scenarios, one per class.
+ */
 @NullMarked
 package io.flotilla.sim.peace;
 

@@ -41,18 +41,21 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A simulator that cannot fail proves nothing: here a store, a network, a clock or a machine breaks one promise of its port, and that must be noticed. */
+/**
+ * Tests that the simulator can fail. A store, network, clock or state machine breaks one rule of its contract, and the
+ * checkers must detect that.
+ */
 class CanaryTest {
     private static final long EVENTS = 20_000;
     /** The search ends at the first seed that notices. Some faults need a contested election, which few seeds have. */
     private static final long SEEDS = 60;
 
     /**
-     * A world with one broken promise.
+     * A world with one injected bug.
      *
-     * @param name what breaks it, and how
-     * @param scenario what it makes of the scenario of a seed
-     * @param breaks what must be reported; null where that depends on what happens first
+     * @param name describes the bug
+     * @param scenario transforms a seed's scenario
+     * @param breaks the invariant that must be reported; null if that depends on what happens first
      */
     private record Canary(
             String name,
@@ -121,7 +124,7 @@ class CanaryTest {
     @MethodSource("canaries")
     void isNoticed(Canary canary) {
         try (Quiet quiet = new Quiet()) {
-            List<String> found = new ArrayList<>(); // a broken promise may show first in what it leads to
+            List<String> found = new ArrayList<>(); // a bug may first violate another invariant
             for (long seed = 1; seed <= SEEDS && found.stream().noneMatch(canary::isMeant); seed++) {
                 Throwable failure =
                         Minimizer.failureOf(canary.scenario.apply(Scenario.ofSeed(seed, EVENTS)), canary.setup);
@@ -134,7 +137,7 @@ class CanaryTest {
         }
     }
 
-    /** What is noticed is the broken promise, not what brings it in. */
+    /** The wrappers that inject the bugs cause no violation by themselves. */
     @Test
     void nothingIsNoticedWhereEveryPromiseIsKept() {
         try (Quiet quiet = new Quiet()) {
@@ -191,7 +194,7 @@ class CanaryTest {
         public WriteBatch apply(WriteBatch batch) {
             return each(batch, write -> {
                 if (write.writeId() == 1) {
-                    logs.remove(write.key()); // of another run
+                    logs.remove(write.key()); // left by an earlier run
                 }
                 TreeMap<Long, EntryBlock> log = logs.computeIfAbsent(write.key(), key -> new TreeMap<>());
                 List<EntryBlock> kept = new ArrayList<>();
@@ -219,14 +222,14 @@ class CanaryTest {
         }
     }
 
-    /** Who refused a vote has given it. */
+    /** Turns a rejected vote into a granted one. */
     private static Message grant(Message message) {
         return message instanceof Message.VoteResponse vote
                 ? new Message.VoteResponse(vote.groupId(), vote.groupUid(), vote.from(), vote.to(), vote.term(), true)
                 : message;
     }
 
-    /** All that a leader brings is committed. */
+    /** Marks all entries of a message as committed. */
     private static Message commit(Message message) {
         if (!(message instanceof Message.Replicate sent) || sent.blocks().isEmpty()) {
             return message;
@@ -243,7 +246,7 @@ class CanaryTest {
                 sent.blocks());
     }
 
-    /** In the middle of the storm, in which nothing else goes wrong, all clocks jump. */
+    /** Replaces all faults with one jump of all clocks, in the middle of the fault-injection phase. */
     private static Scenario withClocksMoved(Scenario scenario, long ns) {
         FaultKind jump = new FaultKind() {
             @Override

@@ -20,15 +20,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Hosts are wiped, cut off and started again while their groups are being founded. A founder takes part only when all the others have noted its store, so that one which
- * comes back with another is known (G19): nobody who has promised something and forgotten it may speak again.
+ * Hosts are wiped, isolated and restarted during bootstrap. An initial member becomes active only when all others have
+ * persisted its store incarnation, so they recognize a wiped one. A replica that has lost a vote or an acknowledged
+ * entry must never send again.
  */
 @Tag("long")
 class FoundersTest {
     private static final long SEEDS = Long.getLong("sim.founders", 300);
     private static final long EVENTS = 1_500;
     private static final int WIPES = 4;
-    /** The last of them is never wiped: where all have forgotten, nobody can know. */
+    /** The last host is never wiped, because no wipe can be detected if all hosts have lost their records. */
     private static final long HOSTS = 3;
 
     private static final FaultKind WIPE = Objects.requireNonNull(Faults.named("wipe-founder"));

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A host that is closed in order gives away every leadership that somebody can take. */
+/** A gracefully closing host transfers every leadership that another host can take. */
 class HandOverTest {
     private static final long MS = 1_000_000;
     private static final long LESS_THAN_AN_ELECTION_TIMEOUT_NS = 300 * MS;
-    /** One way from the host that is closed to those that are far, two of the three members of the group. */
+    /** The one-way latency from the closing host to two of the group's three members. */
     private static final long DELAY_NS = 100 * MS;
 
-    /** Nothing arrives for so long. */
+    /** The duration of the cut. */
     private static final long LOST_NS = 100 * MS;
 
     private static final long FAR = 4;
@@ -45,7 +45,7 @@ class HandOverTest {
         return leader;
     }
 
-    /** The successor of one group is near and has only to be told; that of another is far, and has yet to learn what was proposed last. */
+    /** One group's successor is near and up to date. Another's is far, and lacks the last proposal. */
     @Test
     void closingWaitsForTheLeadershipThatIsTakenLast() {
         World world = World.still(
@@ -72,7 +72,7 @@ class HandOverTest {
         }
     }
 
-    /** Nothing was proposed meanwhile: all logs are as long, and only its silence tells who is not there. */
+    /** All logs are equally long, so only its missing responses show that a host is down. */
     @ParameterizedTest
     @ValueSource(longs = {2, 3, 4, 5})
     void leadershipIsNotHandedToWhoIsSilent(long silent) {
@@ -88,7 +88,7 @@ class HandOverTest {
         }
     }
 
-    /** Found by seed 1797609255751: the TimeoutNow went with a connection that was being made anew, and was given once. */
+    /** Found by seed 1797609255751: the TimeoutNow was lost during a reconnect, and was not repeated. */
     @Test
     void anOrderToStandThatIsLostIsGivenAgain() {
         World world = World.still(Shape.plain().with(Setting.TCP, 0));
@@ -102,7 +102,7 @@ class HandOverTest {
         }
     }
 
-    /** As the running members of its groups know them. */
+    /** The leaders of this host's groups, according to the other running members. */
     private static List<String> leadersOf(World world, SimHost member) {
         List<String> leaders = new ArrayList<>();
         for (long group : member.groups()) {

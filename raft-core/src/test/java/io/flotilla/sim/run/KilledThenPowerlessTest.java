@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Machines on disks whose process is killed, and whose host then loses power: what the process read after the kill was never flushed and is gone. Whoever believed it
- * forgot the log too early.
+ * A host with on-disk state machines is killed and later loses power. The state that it read after the kill was never
+ * synced, and is lost. An engine that trusted it would have compacted the log too early.
  */
 @Tag("long")
 class KilledThenPowerlessTest {
@@ -33,7 +33,7 @@ class KilledThenPowerlessTest {
     private static final long THINK_US = 1_000_000;
     private static final long RESTART_MS = 5;
 
-    /** The scenario of a seed on disks, with kills in it, each followed by a power failure of the same host. */
+    /** A seed's scenario with on-disk state machines and kills, each followed by a power failure of the same host. */
     private static Scenario scenario(long seed) {
         Scenario drawn = Scenario.ofSeed(seed, EVENTS);
         Shape shape = drawn.shape()

@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a failing scenario small: leaves faults out, half of them first (delta debugging), then groups, replicas, hosts, clients and threads, and ends it earlier. What is left
- * fails in the same invariant.
+ * Shrinks a failing scenario. It removes faults by delta debugging, then reduces groups, replicas, hosts, clients,
+ * threads and events. The result violates the same invariant.
  */
 public final class Minimizer {
     private static final List<Setting> LOWERED = List.of(
@@ -98,7 +98,7 @@ public final class Minimizer {
         return small;
     }
 
-    /** Brings a setting down to its least value, or half way again and again. */
+    /** Halves a setting's distance from its minimum for as long as the scenario fails. */
     private Scenario lower(Scenario failing, Setting setting) {
         Scenario small = failing;
         long low = setting.min();

@@ -21,7 +21,10 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A process's end of a network that does not keep the word of {@link Transport}: stands between the process and the real end, and passes on what a canary leaves alone. */
+/**
+ * A transport wrapper that breaks the contract of {@link Transport}, for canaries. It passes on every call that a
+ * canary does not override.
+ */
 class OddNetwork implements Transport, TransportListener {
     private final Transport end;
     private @Nullable TransportListener process;
@@ -45,7 +48,7 @@ class OddNetwork implements Transport, TransportListener {
         };
     }
 
-    /** Frames in which something was asked for arrive twice. */
+    /** Request frames arrive twice. */
     static Transport repeatsRequests(Transport end) {
         return new OddNetwork(end) {
             @Override
@@ -58,7 +61,7 @@ class OddNetwork implements Transport, TransportListener {
         };
     }
 
-    /** Messages arrive with other fields than they were sent with, under checksums that are right. */
+    /** Messages arrive with altered fields and valid checksums. */
     static UnaryOperator<Transport> changes(UnaryOperator<Message> change) {
         return end -> new OddNetwork(end) {
             private final FrameWriter writer = new FrameWriter();

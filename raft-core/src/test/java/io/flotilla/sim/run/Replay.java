@@ -13,20 +13,20 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Turns a failed run into something to work with: a small scenario in a file, and the commands that run it again. */
+/** Turns a failed run into a minimized scenario file, and the commands that reproduce it. */
 public final class Replay {
-    /** What making a scenario small may take; {@code -Dsim.minimize.seconds=N}. */
+    /** The time limit for minimizing; {@code -Dsim.minimize.seconds=N}. */
     private static final long MINIMIZE_NS = TimeUnit.SECONDS.toNanos(Long.getLong("sim.minimize.seconds", 100));
 
     private Replay() {}
 
-    /** What runs one test class of a module of this project, and no other. */
+    /** The command that runs one test class of a module of this project. */
     public static String command(String module, String test) {
         return "mvn -B verify -pl " + module + " -am -Dtest=" + test + " -Dsurefire.failIfNoSpecifiedTests=false";
     }
 
     /**
-     * Makes the scenario of a seed small, writes it to {@code directory}, and says in words what failed and how to see it again.
+     * Minimizes a seed's scenario, writes it to {@code directory}, and describes the failure and how to reproduce it.
      *
      * @param command runs a test that takes {@code -Dsim.seed} and {@code -Dsim.scenario}, as those do that run {@link Seeds}
      */
@@ -38,7 +38,7 @@ public final class Replay {
                 + small(failing, cause, setup, directory, command);
     }
 
-    /** What a seed's meaning depends on, in words: a later version draws other scenarios from it. The commit is "unknown" where there is no git. */
+    /** The simulator's version and commit, which determine a seed's scenario. The commit is "unknown" without git. */
     static String versionAndCommit() {
         return "version " + Scenario.VERSION + " at commit " + commit();
     }
@@ -58,7 +58,10 @@ public final class Replay {
         }
     }
 
-    /** The same of a scenario that no seed alone stands for: the small one, and how to see it. */
+    /**
+     * Minimizes and writes a scenario, and returns the command that reproduces it. Also for scenarios that no seed
+     * stands for.
+     */
     public static String small(Scenario failing, Throwable cause, Setup setup, Path directory, String command) {
         Minimizer minimizer = new Minimizer(Minimizer.sameFailure(cause, setup), MINIMIZE_NS);
         Scenario small = minimizer.minimize(failing);

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Runs the scenarios that once failed, which are kept. */
+/** Replays the saved scenarios that once failed. */
 class ReplayTest {
     private static final Path KEPT = Path.of(System.getProperty("project.basedir", "."), "src/test/resources/sim");
 

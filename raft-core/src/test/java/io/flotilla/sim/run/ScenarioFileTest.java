@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a scenario file says, and what is said of a bad one. */
+/** Parsing of scenario files, and the errors for malformed ones. */
 class ScenarioFileTest {
     @Test
     void aScenarioIsReadAsItWasWritten() throws Exception {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a test says of a seed that fails, and that it runs what its command line names. */
+/** The report of a failing seed, and the selection of a run on the command line. */
 class SeedsTest {
     private static final long EVENTS = 5_000;
     private static final List<String> PROPERTIES = List.of("sim.seed", "sim.version", "sim.scenario");

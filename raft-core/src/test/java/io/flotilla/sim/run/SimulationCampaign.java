@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * The long form, run by {@code -Psim} alone: as many seeds as are asked for, or as fit the minutes, from {@code -Dsim.first} on (without it, from one that
- * the clock picks, so that campaigns do not repeat one another). Prints its figures, also when seeds fail. Half of the seeds run the fleet
- * simulation.
+ * The long campaign, run only by {@code -Psim}. It runs the requested number of seeds or minutes, from {@code
+ * -Dsim.first} on. The default first seed comes from the clock, so that campaigns differ. It prints its totals even if
+ * seeds fail. Half of the seeds run the fleet simulation.
  */
 class SimulationCampaign {
     private static final long EVENTS = Long.getLong("sim.events", 20_000);

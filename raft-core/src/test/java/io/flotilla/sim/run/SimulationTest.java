@@ -9,7 +9,7 @@ import io.flotilla.sim.Setup;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The per-build campaign: whole hosts under everything that can go wrong, from the same seeds each time. */
+/** The campaign of every build: whole hosts under all faults, from fixed seeds. */
 @Tag("long")
 class SimulationTest {
     private static final long SEEDS = Long.getLong("sim.seeds", 120);

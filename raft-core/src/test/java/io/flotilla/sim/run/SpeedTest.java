@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** How fast simulations are, with all invariants on: printed in every build, asserted in none, because machines differ. */
+/** Prints the simulator's speed with all invariants on. It asserts no speed, because machines differ. */
 @Tag("long")
 class SpeedTest {
     private static final Shape DEFAULTS = Shape.plain()

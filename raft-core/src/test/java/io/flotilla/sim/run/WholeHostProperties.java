@@ -16,7 +16,7 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
-/** Whole hosts, from seeds and shapes that nobody chose: each build sees others. */
+/** Whole hosts, with random seeds and shapes that differ in each build. */
 @Tag("long")
 class WholeHostProperties {
     private static final long EVENTS = 3_000;

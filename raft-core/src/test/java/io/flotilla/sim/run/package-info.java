@@ -1,4 +1,6 @@
-/** Runs of the simulator: the seeds of the build and of campaigns, what becomes of one that fails, and whether the simulator notices what it is there to notice. */
+/**
+ * Runs of the simulator: fixed seeds and campaigns, the minimization of failures, and canaries that test the checkers.
+ */
 @NullMarked
 package io.flotilla.sim.run;
 

@@ -18,13 +18,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Users of the system: each asks something of a host, waits for the answer, thinks, and asks again. Half of {@link Invariant#CALLS_END} is checked here: an answer comes until the
- * deadline, to the accuracy that is promised, unless the host is gone.
+ * Closed-loop clients: each sends a request to a host, waits for the response, pauses, and repeats. They check part of
+ * {@link Invariant#CALLS_END}: a request completes by its deadline, within the promised accuracy, unless its host
+ * dies.
  */
 public final class Clients {
-    /** Who was refused waits for so small a part of an election timeout at least. */
+    /** A rejected client waits at least an election timeout divided by this. */
     private static final long PATIENCE = 4;
-    /** Between looks at what a host owes whose threads were in trouble. */
+    /** The interval between deadline checks on a host that was paused or slow. */
     private static final long DISTURBED_NS = 1_000_000_000L;
 
     private final World world;
@@ -45,7 +46,7 @@ public final class Clients {
         this.sessions = new SessionClients(world, numbers, this::repeat);
     }
 
-    /** An operation under way. */
+    /** An operation in flight. */
     private static final class Pending {
         final Operation operation;
         final SimHost host;
@@ -67,13 +68,13 @@ public final class Clients {
             this.whenEnded = whenEnded;
         }
 
-        /** True if the host has answered, and the client is about to hear it. */
+        /** Whether the host has responded, even if the client has not yet processed that. */
         boolean isAnswered() {
             return future == null || future.isDone();
         }
     }
 
-    /** What a client asks at once; it thinks again when all of it has ended. */
+    /** A client's concurrent requests. It pauses again when all have completed. */
     private static final class Burst {
         long open;
         boolean refused;
@@ -83,19 +84,19 @@ public final class Clients {
         }
     }
 
-    /** All begin. */
+    /** Starts all clients. */
     public void start() {
         for (int i = 0; i < world.shape().get(Setting.CLIENTS); i++) {
             think(false);
         }
     }
 
-    /** Nobody asks anything more. */
+    /** Stops sending new requests. */
     public void stop() {
         stopped = true;
     }
 
-    /** Operations whose end is not known yet. */
+    /** The number of operations in flight. */
     public int pending() {
         return pending.size();
     }
@@ -105,7 +106,10 @@ public final class Clients {
         return succeeded;
     }
 
-    /** Who was refused comes back later, with one question: a run is not to be spent on asking where nobody leads. */
+    /**
+     * Schedules a client's next request. A rejected client backs off and sends only one, so that a run is not spent on
+     * leaderless groups.
+     */
     private void think(boolean refused) {
         if (!stopped) {
             long us = world.shape().get(Setting.THINK_US);
@@ -148,7 +152,7 @@ public final class Clients {
         }
     }
 
-    /** Asks a host something; false if it does not run, or has no replica of the group. */
+    /** Sends an operation to a host. Returns false if the host is down, or has no replica of the group. */
     public boolean call(Operation operation, SimHost host, Runnable whenEnded) {
         return call(operation, host, world.shape().get(Setting.TIMEOUT_MS) * 1_000_000, whenEnded);
     }
@@ -182,7 +186,7 @@ public final class Clients {
         }
         byte[] payload = operation.payload().clone();
         CompletableFuture<?> future = send(entry.host, node, operation, payload, timeout);
-        Arrays.fill(payload, (byte) -1); // it is the client's again
+        Arrays.fill(payload, (byte) -1); // the engine must have copied it
         entry.future = future;
         var unused = future.whenComplete((value, cause) -> world.after(0, () -> answer(entry, value, cause)));
         world.after(world.overdueNs(entry.timeoutNs), () -> overdue(entry));
@@ -216,7 +220,7 @@ public final class Clients {
 
     private void answer(Pending entry, @Nullable Object value, @Nullable Throwable cause) {
         if (entry.ended) {
-            return; // given up when its host was lost
+            return; // already failed when its host was lost
         }
         Operation operation = entry.operation;
         if (cause == null && value instanceof ProposalResult result) {
@@ -261,7 +265,7 @@ public final class Clients {
                 Invariant.CALLS_END, entry.operation + " of " + entry.host + " has no answer long after its deadline");
     }
 
-    /** A host is gone: whoever waits for it will not hear of it again, unless it was closed in order and has answered all. */
+    /** Fails the pending operations of ended processes. A gracefully closed host must have completed all of its own. */
     public void onHostLost() {
         for (Pending entry : new ArrayList<>(pending)) {
             boolean sameLife = entry.host.life() == entry.life;

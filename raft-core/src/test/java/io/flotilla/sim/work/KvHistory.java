@@ -17,14 +17,15 @@ import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients asked of the map and were told, and whether any map could have told it ({@link Invariant#LINEARIZABLE}). The index checks of {@code check.Linearizable} believe what the state
- * machine says of itself; this one believes nobody but the clients.
+ * Records the clients' operations, and checks that the history is linearizable ({@link Invariant#LINEARIZABLE}). The
+ * index checks of {@code check.Linearizable} trust the state machine's reports; this check uses only what the clients
+ * observed.
  */
 final class KvHistory {
-    /** Configurations that a run's history may cost; a run that needs more is counted as undecided. */
+    /** The most configurations that the search may visit. A run that needs more counts as undecided. */
     private static final long BUDGET = 200_000;
 
-    /** An operation with its two moments. What certainly did not happen says nothing and is left out. */
+    /** One operation. Those that certainly had no effect are left out of the history. */
     private static final class Entry {
         final long process;
         final Function function;
@@ -45,7 +46,7 @@ final class KvHistory {
         }
     }
 
-    /** A moment of an entry: its call, or its end. */
+    /** The invocation or the completion of an operation. */
     private record Moment(Entry entry, boolean call, long timeNs) {}
 
     private final Map<Operation, Entry> open = new HashMap<>();
@@ -55,7 +56,7 @@ final class KvHistory {
 
     private long calls;
 
-    /** A read of a key, or a command on it, is asked. */
+    /** Records the invocation of a read or a command. */
     void called(World world, Operation operation) {
         Entry entry = operation.isRead()
                 ? new Entry(
@@ -88,7 +89,7 @@ final class KvHistory {
         return operation.group() + "/k" + key;
     }
 
-    /** It has ended, well or not; nothing if its call was not noted. */
+    /** Records an operation's completion. Does nothing if its invocation was not recorded. */
     void ended(World world, Operation operation) {
         Entry entry = open.remove(operation);
         if (entry == null) {
@@ -107,7 +108,7 @@ final class KvHistory {
         }
     }
 
-    /** Checks it. @return true if it was decided */
+    /** Checks the history. Returns false if it is undecided. */
     boolean check(World world) {
         if (world.shape().is(Setting.SESSIONS)) {
             omitUncommitted(world);

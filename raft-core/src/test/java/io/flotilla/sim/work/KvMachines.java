@@ -94,7 +94,7 @@ final class KvMachines {
         }
     }
 
-    /** On a {@link MachineDisk}. Its snapshot is the records of that. */
+    /** On a {@link MachineDisk}. Its snapshot is that disk's records. */
     static final class OnDisk implements OnDiskStateMachine<List<MachineDisk.Entry>> {
         private final MachineDisk disk;
         private final KvState state = new KvState();

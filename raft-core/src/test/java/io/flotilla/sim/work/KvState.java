@@ -35,7 +35,7 @@ final class KvState {
     static final int DELETE = 2;
     static final int CAS = 3;
 
-    /** What a machine is given no result for. */
+    /** The state machine sets no result for this answer. */
     static final long NO_ANSWER = 0;
 
     private static final int WITH_BYTES = 3;
@@ -66,7 +66,7 @@ final class KvState {
         return at + 1 + text.length;
     }
 
-    /** A command in its parts. */
+    /** A decoded command. */
     record Decoded(int op, int key, String expected, String text) {}
 
     static Decoded decode(byte[] command) {
@@ -76,7 +76,7 @@ final class KvState {
                 command[OP_OFFSET], command[KEY_OFFSET], expected, text(buffer, TEXTS_OFFSET + 1 + expected.length()));
     }
 
-    /** The answer as a result; every third also has it in bytes, so that bytes can go wrong by themselves. */
+    /** The answer as a result. Every third also carries it as data, to test that path too. */
     static Result resultOf(long answer) {
         boolean inBytes = answer != NO_ANSWER && answer % WITH_BYTES == 0;
         byte[] bytes = inBytes ? Long.toString(answer).getBytes(StandardCharsets.US_ASCII) : null;
@@ -135,7 +135,7 @@ final class KvState {
         return text == null ? 0 : (text.hashCode() * 31L + key) * 0x9E3779B97F4A7C15L;
     }
 
-    /** The state as it is now, which changes no more. */
+    /** Returns an independent copy. */
     KvState copy() {
         KvState copy = new KvState();
         values.forEach(copy::set);
@@ -152,13 +152,13 @@ final class KvState {
         }
     }
 
-    /** Holds nothing, as when it was made. */
+    /** Resets to the empty state. */
     void clear() {
         values.clear();
         hash = 1;
     }
 
-    /** Holds what {@link #save} wrote, and nothing else. */
+    /** Replaces the state with what {@link #save} wrote. */
     void recover(InputStream in) throws IOException {
         DataInputStream data = new DataInputStream(in);
         clear();
@@ -178,7 +178,7 @@ final class KvState {
         return value == null || value.length() < MAX_TEXT;
     }
 
-    /** Of all keys and values; never 0. */
+    /** A hash of all keys and values; never 0. */
     long stateHash() {
         return hash == 0 ? 1 : hash;
     }

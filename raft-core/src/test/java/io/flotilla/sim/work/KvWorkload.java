@@ -6,14 +6,14 @@ import io.flotilla.sim.World;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Registers, lists that grow, and reads of both: writes, appends, deletes, compare-and-sets, linearizable and stale reads of a few keys per group. */
+/** Writes, appends, deletes, compare-and-sets, and linearizable and stale reads, on a few keys per group. */
 public final class KvWorkload implements Workload {
     private static final int PROBE_KEY = 100;
     private static final int LARGE = 400_000;
-    /** Commands all have so much padding; of more, a few have a part. */
+    /** Up to this padding, all commands get it. Above it, a few get a random part. */
     private static final long PADS_ALL = 4096;
 
-    /** By group and key: what was last seen there, so that compare-and-sets succeed at times. */
+    /** The last value read, by group and key, so that some compare-and-sets succeed. */
     private final Map<Long, String> seen = new HashMap<>();
 
     private final KvHistory history = new KvHistory();

@@ -1,6 +1,6 @@
 package io.flotilla.sim.work;
 
-/** What the engine calls a state machine for. */
+/** The kinds of call from the engine to a state machine. */
 public enum MachineCall {
     OPEN,
     UPDATE,

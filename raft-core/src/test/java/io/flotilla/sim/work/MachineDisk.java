@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * The disk of one on-disk state machine: a file of records that grows. What was written is there for its process, and for the next when it is killed. A power
- * failure keeps what was synced, and as much of the rest as chance has it; behind that may stand records that are torn, garbage, or whole behind such. The
- * machine has to know them, and {@link #cut} them off when it opens.
+ * The disk of one on-disk state machine: an append-only file of records. Writes survive a kill. A power failure keeps the synced records and a random prefix of the rest. That can be followed by a torn or garbage record, and then by more, even intact ones. The state machine must detect the first damaged record, and {@link #cut} the file there when it opens.
  *
  * <pre>
  *   synced ── kept by chance ── torn │ garbage │ whole …
@@ -35,34 +33,37 @@ public final class MachineDisk {
     private int synced;
     private long syncs;
 
-    /** A sync has failed: the cache takes what it lost for written, so that no later one makes it durable. */
+    /**
+     * Whether a sync has failed. The page cache then treats the lost pages as clean, so later syncs do not persist
+     * them.
+     */
     private boolean failed;
-    /** Where records begin that a power failure left broken; -1 when there are none, or the machine has seen them. */
+    /** The position of the first record that a power failure damaged; -1 if there is none, or it was cut off. */
     private int broken = -1;
 
     /**
-     * An empty one.
+     * Creates an empty disk.
      *
-     * @param full while true, nothing can be synced; what was written waits
-     * @param fails asked before each sync: true if that one fails
+     * @param full while true, syncs fail for lack of space, and the writes stay pending
+     * @param fails called before each sync; true makes it fail
      */
     public MachineDisk(BooleanSupplier full, BooleanSupplier fails) {
         this.full = full;
         this.fails = fails;
     }
 
-    /** Adds a record behind the last. */
+    /** Appends a record. */
     public void append(long index, byte[] bytes) {
         entries.add(new Entry(index, bytes));
     }
 
-    /** Forgets the records from number {@code count} (from 0) on: the machine found them broken. */
+    /** Truncates the file to its first {@code count} records. */
     public void cut(int count) {
         entries.subList(count, entries.size()).clear();
         broken = -1;
     }
 
-    /** Only so many of a hundred records are left, the oldest. */
+    /** Keeps only the oldest {@code percent} percent of the records. */
     public void keep(long percent) {
         cut((int) ((broken >= 0 ? broken : entries.size()) * percent / 100));
         synced = Math.min(synced, entries.size());
@@ -88,12 +89,12 @@ public final class MachineDisk {
         return synced > 0;
     }
 
-    /** How often it was asked to sync. */
+    /** The number of sync calls. */
     public long syncs() {
         return syncs;
     }
 
-    /** Its process has ended: what a failed sync lost is not there for the next. */
+    /** Called when the process ends. The data that a failed sync lost is then gone. */
     public void release(SeededNumbers numbers) {
         if (failed) {
             crash(numbers);
@@ -110,11 +111,11 @@ public final class MachineDisk {
         return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).index();
     }
 
-    /** Power is cut. */
+    /** Simulates a power failure. */
     public void crash(SeededNumbers numbers) {
         failed = false;
         if (broken >= 0) {
-            cut(broken); // nobody has looked at it since the last time
+            cut(broken); // it was not opened since the last power failure
         }
         int kept = synced + (int) numbers.below(entries.size() - synced + 1);
         SeededNumbers tail = new SeededNumbers(entries.size() * 31L + kept);
@@ -128,7 +129,7 @@ public final class MachineDisk {
         synced = kept;
     }
 
-    /** What is found of a record that was not flushed. */
+    /** The remains of an unsynced record: torn, garbage or intact. */
     private static Entry left(Entry written, SeededNumbers chance, boolean broken) {
         byte[] bytes = written.bytes();
         int half = (int) chance.below(bytes.length + 1L);

@@ -8,15 +8,15 @@ import java.util.function.LongSupplier;
 @FunctionalInterface
 public interface MachineMaker {
     /**
-     * The factory of one replica's machine.
+     * Returns the factory of one replica's state machine.
      *
-     * @param disk what survives the process, for machines on disk
-     * @param stateHash takes, when the machine is made, what says its state in a number that is never 0; then replicas are compared
-     *     after every command. A machine that cannot say it leaves this alone.
+     * @param disk the storage of an on-disk state machine, which outlives the process
+     * @param stateHash optionally accepts a hash function of the new state machine's state, which never returns 0.
+     *     Replicas are then compared after every command
      */
     StateMachineFactory make(long group, long replica, MachineDisk disk, Consumer<LongSupplier> stateHash);
 
-    /** The map of texts, of the kind that the shape says: 0 in memory, 1 with concurrent reads, 2 on disk. */
+    /** The built-in key-value store. {@code kind} is 0 for in-memory, 1 for concurrent and 2 for on-disk. */
     static MachineMaker kv(long kind) {
         return (group, replica, disk, stateHash) -> {
             if (kind == 0) {

@@ -15,11 +15,14 @@ import java.io.OutputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Canaries: maps that do every fifth command wrongly, and all replicas alike, so that only who compares what clients saw can notice. */
+/**
+ * Canaries: key-value stores that mishandle every fifth command. All replicas do so alike, so only a check of the
+ * clients' history can detect it.
+ */
 public final class OddKv implements StateMachine {
     private static final int ODD_EACH = 5;
 
-    /** What is wrong with it. */
+    /** The injected bug. */
     public enum Oddity {
         APPLIES_TWICE,
         SKIPS,
@@ -36,7 +39,7 @@ public final class OddKv implements StateMachine {
         this.oddity = oddity;
     }
 
-    /** Makes them, whatever the shape says. */
+    /** Creates these state machines, regardless of the shape. */
     public static MachineMaker maker(Oddity oddity) {
         return (group, replica, disk, stateHash) -> StateMachineFactory.inMemory((g, r) -> {
             OddKv machine = new OddKv(oddity);

@@ -8,16 +8,15 @@ import java.util.Locale;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** One thing that a client asks of a group, and what became of it. */
+/** A client's request to a group, and its outcome. */
 public final class Operation {
-    /** How it is asked. */
+    /** The kind of request. */
     public enum Kind {
         PROPOSE,
         READ,
         STALE_READ
     }
 
-    /** What became of it. */
     private enum End {
         OPEN,
         OK,
@@ -50,7 +49,7 @@ public final class Operation {
         this.command = payload.length == 0 ? 0 : Chain.hashOf(new UnsafeBuffer(payload), 0, payload.length);
     }
 
-    /** A command. {@code payload} must be one that no other operation of the run has. */
+    /** A command. Its {@code payload} must be unique in the run. */
     public static Operation propose(long group, byte[] payload, String words) {
         return new Operation(Kind.PROPOSE, group, payload, new Question(""), words);
     }
@@ -60,7 +59,7 @@ public final class Operation {
         return new Operation(Kind.READ, group, new byte[0], new Question(question), words);
     }
 
-    /** A read of whatever the replica has. */
+    /** A stale read of the replica's local state. */
     public static Operation staleRead(long group, Object question, String words) {
         return new Operation(Kind.STALE_READ, group, new byte[0], new Question(question), words);
     }
@@ -108,7 +107,7 @@ public final class Operation {
         return command;
     }
 
-    /** A host is asked for it. */
+    /** Records the host to which it is sent. */
     public void ask(SimHost asked) {
         host = asked.number();
     }
@@ -118,7 +117,10 @@ public final class Operation {
         return host;
     }
 
-    /** What had certainly happened when it was called: it happens after (a read: not before) that index. */
+    /**
+     * Records the highest index known to be complete at its invocation. A command must come after it, and a read must
+     * see it.
+     */
     public void seenBefore(long atLeast) {
         mustSee = atLeast;
     }
@@ -127,7 +129,7 @@ public final class Operation {
         return mustSee;
     }
 
-    /** It happened, at an index (of a read: of the last command that it saw) and term, with an answer. */
+    /** Records success. For a read, the index is that of the last command that it saw. */
     public void succeed(long atIndex, long atTerm, long answerHash, @Nullable Object result) {
         end = End.OK;
         index = atIndex;
@@ -136,7 +138,7 @@ public final class Operation {
         value = result;
     }
 
-    /** It did not happen, or nobody knows. */
+    /** Records a failure: certainly not applied, or of unknown outcome. */
     public void fail(boolean certainlyNot) {
         end = certainlyNot ? End.REFUSED : End.UNKNOWN;
     }
@@ -163,12 +165,12 @@ public final class Operation {
         return end == End.OK;
     }
 
-    /** True if the answer says that it did not and will not happen. */
+    /** Whether it failed and is certain never to be applied. */
     public boolean refused() {
         return end == End.REFUSED;
     }
 
-    /** Index at which it happened; of a read, of the last command that it saw. */
+    /** The command's index; for a read, that of the last command that it saw. */
     public long index() {
         return index;
     }

@@ -2,7 +2,7 @@ package io.flotilla.sim.work;
 
 import java.util.Objects;
 
-/** A query on its way to a state machine, which notes when it was answered. */
+/** A query that records the applied index at which it was answered. */
 final class Question {
     private final Object query;
     private long seenIndex = -1;
@@ -15,7 +15,7 @@ final class Question {
         return query;
     }
 
-    /** Index of the last command that the machine had applied when it answered. */
+    /** The index of the last command applied when the query was answered. */
     long seenIndex() {
         return seenIndex;
     }

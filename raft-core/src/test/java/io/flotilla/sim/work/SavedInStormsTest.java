@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** With small settings, machines in memory are saved and recovered again and again in the middle of everything that goes wrong. */
+/** With low thresholds, in-memory state machines take and restore many snapshots while faults are injected. */
 class SavedInStormsTest {
     private static final long EVENTS = 4_000;
     private static final int SEEDS = 5;
@@ -55,7 +55,7 @@ class SavedInStormsTest {
                 seed, drawn.shape().with(Setting.MACHINE, 0).with(Setting.SNAPSHOT_BYTES, 500), drawn.faults());
     }
 
-    /** Counts what is done to a machine. */
+    /** Counts snapshots and restores. */
     private final class Counted implements StateMachine {
         private final KvMachines.InMemory machine;
 

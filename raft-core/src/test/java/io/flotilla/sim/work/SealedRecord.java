@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/** A command with a checksum over it and its index, as a machine on a disk needs it: to know what a power failure left torn. */
+/** A command with a checksum over it and its index, by which an on-disk state machine detects torn writes. */
 final class SealedRecord {
     private SealedRecord() {}
 

@@ -17,8 +17,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A canary: a map that answers every fifth read with the value that the key had before its last command. Applied indexes, answers to commands and state hashes
- * are right, so only who compares what clients saw can notice.
+ * A canary: a key-value store that answers every fifth read with the key's previous value. Its applied indexes,
+ * results and state hashes are correct, so only a check of the clients' history can detect it.
  */
 public final class StaleKv implements NoSnapshots.InMemory {
     private static final int LIES_EACH = 5;
@@ -29,7 +29,7 @@ public final class StaleKv implements NoSnapshots.InMemory {
 
     private StaleKv() {}
 
-    /** Makes them, whatever the shape says. */
+    /** Creates these state machines, regardless of the shape. */
     public static MachineMaker maker() {
         return (group, replica, disk, stateHash) -> StateMachineFactory.inMemory((g, r) -> {
             StaleKv machine = new StaleKv();

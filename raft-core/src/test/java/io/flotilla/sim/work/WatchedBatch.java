@@ -5,7 +5,9 @@ import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.Result;
 import org.jspecify.annotations.Nullable;
 
-/** A batch that is passed on, one command or many, and tells of each with its result once the machine is done with it. */
+/**
+ * Wraps a batch or a single command, and reports each command with its result once the state machine has applied it.
+ */
 final class WatchedBatch implements CommandBatch {
     private final WatchedMachine watcher;
     private @Nullable CommandBatch many;
@@ -34,7 +36,7 @@ final class WatchedBatch implements CommandBatch {
         begun = false;
     }
 
-    /** The machine has returned; the result of the last command. */
+    /** Call when the state machine has returned. Returns the last command's result. */
     Result end() {
         told();
         return result;

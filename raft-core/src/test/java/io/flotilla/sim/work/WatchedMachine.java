@@ -26,7 +26,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Stands between the engine and a state machine of any kind, and tells the {@link Facts} what is applied with which result. */
+/** Wraps a state machine of any kind, and reports each applied command and its result to the {@link Facts}. */
 public final class WatchedMachine implements StateMachine, ConcurrentStateMachine<Object>, OnDiskStateMachine<Object> {
     private final Facts facts;
     private final long group;
@@ -44,9 +44,9 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
     }
 
     /**
-     * A factory of the same kind whose machine is watched. Which replica it is of is known when it is made.
+     * Returns a factory of the same kind that wraps the state machine. The replica id is learned when that is created.
      *
-     * @param before told what the machine is called for, which fails with whatever it throws
+     * @param before runs at the start of each call, which fails if this throws
      */
     public static StateMachineFactory watch(
             SimHost host, Facts facts, MachineMaker maker, long group, Consumer<MachineCall> before) {
@@ -56,7 +56,7 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
         return watched.around(real, replica -> facts.onStart(host, group, replica));
     }
 
-    /** The same for a founder of the group. */
+    /** As above, for an initial member with a known replica id. */
     public static StateMachineFactory watch(
             Facts facts, MachineMaker maker, long group, long replica, MachineDisk disk, Consumer<MachineCall> before) {
         WatchedMachine watched = new WatchedMachine(facts, group, before);
@@ -69,7 +69,7 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
             replica = r;
             onStart.accept(r);
             if (real.kind() != StateMachineKind.ON_DISK) {
-                before.accept(MachineCall.OPEN); // nothing else opens it
+                before.accept(MachineCall.OPEN); // the other kinds have no open call
             }
             machine = real.make(g, r);
             facts.onMachineMade(group, r);
@@ -124,7 +124,7 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
         batch.end();
     }
 
-    /** Nobody may close it meanwhile. */
+    /** Runs the hook of a call during which the state machine must not be closed. */
     private void change(MachineCall call) {
         changing = true;
         try {

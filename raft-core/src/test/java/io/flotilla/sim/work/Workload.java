@@ -3,29 +3,32 @@ package io.flotilla.sim.work;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.World;
 
-/** What clients do. One object per world. */
+/** Generates the clients' operations. One instance per world. */
 public interface Workload {
-    /** The next thing that some client asks. */
+    /** Returns a client's next operation. */
     Operation next(World world, SeededNumbers numbers);
 
-    /** A command that changes nothing that matters: asked when the world is to show that it works again. */
+    /** Returns a harmless command, with which the recovery phase tests that a group accepts writes. */
     Operation probe(World world, long group);
 
-    /** As {@link #probe}, as long as a command may be, where that can be. */
+    /** As {@link #probe}, but with a large payload if the workload has one. */
     default Operation large(World world, long group) {
         return probe(world, group);
     }
 
-    /** A linearizable read: asked at every replica when the world is to show that it works again. */
+    /** Returns a linearizable read, with which the recovery phase tests every replica. */
     Operation look(World world, long group);
 
-    /** A host was asked. */
+    /** Called when an operation is sent. */
     default void called(World world, Operation operation) {}
 
-    /** An operation has ended, well or not. */
+    /** Called when an operation has succeeded or failed. */
     default void ended(World world, Operation operation) {}
 
-    /** All is over: a moment to judge what clients were told. @return false if that was more than could be judged */
+    /**
+     * Called at the end of the run, to check the clients' history. Returns false if the check was too expensive to
+     * finish.
+     */
     default boolean finished(World world) {
         return true;
     }

@@ -1,4 +1,4 @@
-/** Who uses the simulated system: clients, their commands, and the state machines behind them. */
+/** The simulated application: clients, workloads and state machines. */
 @NullMarked
 package io.flotilla.sim.work;
 
