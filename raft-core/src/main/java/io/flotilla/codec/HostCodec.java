@@ -143,7 +143,9 @@ public final class HostCodec {
         boolean isAnswer = body.readBoolean();
         try {
             Membership membership = MembershipCodec.decode(
-                    buffer, record.bodyOffset() + BOOTSTRAP_CONFLICT_HEAD, record.bodyLength() - BOOTSTRAP_CONFLICT_HEAD);
+                    buffer,
+                    record.bodyOffset() + BOOTSTRAP_CONFLICT_HEAD,
+                    record.bodyLength() - BOOTSTRAP_CONFLICT_HEAD);
             return new BootstrapConflict(groupId, groupUid, hasCommands, isAnswer, membership);
         } catch (CorruptRecordException e) {
             throw new BadFrameException(String.valueOf(e.getMessage()));
@@ -168,7 +170,9 @@ public final class HostCodec {
     /** Bytes of a record, header included. */
     static int length(HostMessage message) {
         if (message instanceof BootstrapConflict other) {
-            return RecordWalker.HEADER_LENGTH + BOOTSTRAP_CONFLICT_HEAD + MembershipCodec.encode(other.membership()).length;
+            return RecordWalker.HEADER_LENGTH
+                    + BOOTSTRAP_CONFLICT_HEAD
+                    + MembershipCodec.encode(other.membership()).length;
         }
         if (message instanceof LeaderLookupResponse at) {
             int name = at.leaderHost().getBytes(StandardCharsets.UTF_8).length;

@@ -41,7 +41,8 @@ final class Reconfiguration {
                     stores.isLost(member) || isDemotedWithoutStore(member, target.get(member.hostId()), stores);
             MemberSpec spec = replaced ? null : missing.remove(member.hostId());
             if (spec != null) {
-                members.put(id, withStore(withAddress(member, spec, stores), stores).withTarget(spec.role()));
+                members.put(
+                        id, withStore(withAddress(member, spec, stores), stores).withTarget(spec.role()));
             } else if (member.role() != MemberRole.LEARNER) {
                 members.put(id, member.withTarget(MemberRole.LEAVING));
             }

@@ -35,7 +35,7 @@ public final class ChaosRun {
     /** By receiver: the newest message with entries that it got. */
     private final @Nullable Message[] lastEntries;
 
-    private final Drawer drawer;
+    private final MessageReplayBuffer drawer;
     private final Forger forger;
     /** Bit i: node i is on this side of a partition. */
     private int side;
@@ -69,7 +69,7 @@ public final class ChaosRun {
         syncPercent = 20 + random.nextInt(80);
         beatPercent = 10 + random.nextInt(90);
         releasePercent = 2 + random.nextInt(30);
-        drawer = new Drawer(random);
+        drawer = new MessageReplayBuffer(random);
         forger = new Forger(random, nodes.length);
         Checks all = allChecks(new Majorities(group.membership()));
         boolean preVote = !random.chance(25);
@@ -388,7 +388,7 @@ public final class ChaosRun {
     }
 
     private void lastStraws(ProtocolNode follower, ProtocolNode leader) {
-        LastStraw straw = new LastStraw(follower, leader, random);
+        FatalProtocolErrors straw = new FatalProtocolErrors(follower, leader, random);
         straw.entriesWereLost();
         straw.committedEntryDiffers();
         for (ProtocolNode other : nodes) {

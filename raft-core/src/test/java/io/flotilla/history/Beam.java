@@ -37,7 +37,7 @@ final class Beam {
 
     private static final int WEIGHT = 100;
     /** After this many backtracks without progress, {@link #run} returns, so that the relaxation can run. */
-    private static final int PATIENCE = 3;
+    private static final int MAX_BACKTRACKS = 3;
 
     private final Frontier frontier;
     private final TreeMap<Integer, List<Branch>> checkpoints = new TreeMap<>();
@@ -70,8 +70,8 @@ final class Beam {
                 frontier.enter(best(next));
             } else {
                 turned = frontier.event() > deadAt ? 1 : turned + 1;
-                turnBack();
-                if (turned > PATIENCE) {
+                backtrack();
+                if (turned > MAX_BACKTRACKS) {
                     return Outcome.GAVE_UP;
                 }
             }
@@ -126,7 +126,7 @@ final class Beam {
         return chosen;
     }
 
-    private void turnBack() {
+    private void backtrack() {
         int at = frontier.event();
         boolean further = at > deadAt;
         width = further ? WIDTH : Math.min(MOST_WIDTH, width + width / 2);

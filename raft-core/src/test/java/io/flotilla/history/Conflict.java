@@ -53,14 +53,14 @@ final class Conflict {
     }
 
     private void reduce() {
-        if (takeAway(places(operation -> true))) {
+        if (weaken(places(operation -> true))) {
             return;
         }
-        takeAway(places(operation -> operation.function() == Function.READ));
-        takeAway(places(operation -> !isRelated(operation)));
+        weaken(places(operation -> operation.function() == Function.READ));
+        weaken(places(operation -> !isRelated(operation)));
         List<Integer> places = places(operation -> true);
         int kept = FIRST_KEPT;
-        while (kept < places.size() && !takeAway(places.subList(0, places.size() - kept))) {
+        while (kept < places.size() && !weaken(places.subList(0, places.size() - kept))) {
             kept *= 2;
         }
         Map<List<Object>, List<Integer>> alike = new LinkedHashMap<>();
@@ -72,11 +72,11 @@ final class Conflict {
                     .add(place);
         }
         if (alike.size() <= FEW_KINDS) {
-            alike.values().forEach(this::takeAway);
+            alike.values().forEach(this::weaken);
         }
         int remaining = places(operation -> true).size();
         for (int size = Math.max(1, remaining / 2); size >= 1; size /= 2) {
-            takeAway(size);
+            weaken(size);
         }
     }
 
@@ -106,15 +106,15 @@ final class Conflict {
         return places;
     }
 
-    private void takeAway(int size) {
+    private void weaken(int size) {
         List<Integer> places = places(operation -> true);
         for (int from = 0; from < places.size(); from += size) {
-            takeAway(places.subList(from, Math.min(places.size(), from + size)));
+            weaken(places.subList(from, Math.min(places.size(), from + size)));
         }
     }
 
     /** Weakens these operations if there is still no order without them, and returns whether it did. */
-    private boolean takeAway(List<Integer> chosen) {
+    private boolean weaken(List<Integer> chosen) {
         if (left <= 0 || chosen.isEmpty()) {
             return false;
         }

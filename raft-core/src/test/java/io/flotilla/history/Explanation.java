@@ -61,7 +61,7 @@ public final class Explanation {
     public String toString() {
         StringBuilder out = new StringBuilder();
         out.append("not linearizable: key ").append(Json.write(key)).append('\n');
-        tellPrefix(out);
+        appendPrefix(out);
         out.append("With the end of the operation in ")
                 .append(breaking.describe())
                 .append(", there is no order any more.\nThese contradict each other")
@@ -73,7 +73,7 @@ public final class Explanation {
         return out.toString();
     }
 
-    private void tellPrefix(StringBuilder out) {
+    private void appendPrefix(StringBuilder out) {
         Order order = prefix.order();
         List<Operation> ordered = order.operations();
         if (ordered.isEmpty()) {

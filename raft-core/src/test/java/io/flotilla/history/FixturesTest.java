@@ -22,7 +22,7 @@ class FixturesTest {
                 .map(file -> DynamicTest.dynamicTest(name(file), () -> {
                     assertThat(new LinearizabilityChecker().check(read(file)).explanation())
                             .isNull();
-                    assertThat(EveryOrder.explains(only(file))).isTrue();
+                    assertThat(BruteForceChecker.explains(only(file))).isTrue();
                 }));
     }
 
@@ -32,7 +32,7 @@ class FixturesTest {
                 .map(file -> DynamicTest.dynamicTest(name(file), () -> {
                     assertThat(new LinearizabilityChecker().check(read(file)).explanation())
                             .isNotNull();
-                    assertThat(EveryOrder.explains(only(file))).isFalse();
+                    assertThat(BruteForceChecker.explains(only(file))).isFalse();
                 }));
     }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * merges them.
  */
 final class Frontier {
-    /** The weight of {@link Window#cost}, relative to {@link Outlook#tightness}. */
+    /** The weight of {@link Window#cost}, relative to {@link Lookahead#tightness}. */
     private static final int MEANS = 10;
 
     private final Plan plan;
@@ -25,7 +25,7 @@ final class Frontier {
     private final Schedule schedule;
     private final Window window;
     private final Moves moves;
-    private final Outlook outlook;
+    private final Lookahead outlook;
     /**
      * By step, the penalty while it is unplaced. It is halved if the state can become the value that the step needs.
      */
@@ -35,7 +35,7 @@ final class Frontier {
     private int event;
     private int refutedBy;
     private int missed;
-    /** Whether {@link Outlook} predicted the last dead end, as opposed to a failed placement. */
+    /** Whether {@link Lookahead} predicted the last dead end, as opposed to a failed placement. */
     private boolean foreseen;
 
     /**
@@ -52,7 +52,7 @@ final class Frontier {
         schedule = new Schedule(steps);
         window = new Window(steps, schedule);
         moves = new Moves(plan, schedule, window);
-        outlook = new Outlook(plan, schedule, window);
+        outlook = new Lookahead(plan, schedule, window);
         here.add(window.beginning());
     }
 
@@ -104,7 +104,7 @@ final class Frontier {
     @Nullable
     List<Scored> next(int limit, long budget) {
         int step = schedule.stepAt(event);
-        BestOf best = new BestOf(window);
+        DominanceSet best = new DominanceSet(window);
         if (!schedule.isReturn(event)) {
             window.begin(step);
             here.forEach(each -> best.add(steps.get(step).changes() ? each : moves.settled(each)));
@@ -161,7 +161,7 @@ final class Frontier {
         rewind(at, List.of(window.beginning()));
         if (at > 0) {
             here = new ArrayList<>();
-            Midst.of(plan, window).forEach(each -> here.add(moves.settled(each)));
+            MidHistoryStart.of(plan, window).forEach(each -> here.add(moves.settled(each)));
         }
         return !here.isEmpty();
     }

@@ -25,14 +25,14 @@ class LinearizabilityProperties {
     void verdictIsThatOfTryingEveryOrder(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
         var verdict = LinearizabilityChecker.check(operations, Long.MAX_VALUE);
-        assertThat(verdict.isLinearizable()).isEqualTo(EveryOrder.explains(operations));
+        assertThat(verdict.isLinearizable()).isEqualTo(BruteForceChecker.explains(operations));
     }
 
     /** However few configurations are kept: what is refuted has no order, and an order that is found holds. */
     @Property(tries = 4_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void fewConfigurationsDecideNothingWrong(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
-        boolean explained = EveryOrder.explains(operations);
+        boolean explained = BruteForceChecker.explains(operations);
         for (int width = 1; width <= 3; width++) {
             Relaxation relaxation = new Relaxation(Plan.of(operations), width);
             Outcome outcome = relaxation.run(Long.MAX_VALUE);
@@ -51,7 +51,7 @@ class LinearizabilityProperties {
     @Property(tries = 4_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void aPartOfTheEventsRefutesNothingThatHasAnOrder(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
-        if (!EveryOrder.explains(operations)) {
+        if (!BruteForceChecker.explains(operations)) {
             return;
         }
         int events = 2 * operations.size();
@@ -103,7 +103,7 @@ class LinearizabilityProperties {
     @Example
     void ofTheSmallHistoriesAQuarterAndMoreIsOfEachKind() {
         long right = java.util.stream.LongStream.range(0, 3_000)
-                .filter(seed -> EveryOrder.explains(SmallHistories.of(seed)))
+                .filter(seed -> BruteForceChecker.explains(SmallHistories.of(seed)))
                 .count();
         assertThat(right).isBetween(750L, 2_250L);
     }
@@ -112,24 +112,25 @@ class LinearizabilityProperties {
     @Property(tries = 2_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void conflictIsAContradictionAndNoneOfItCanBeSpared(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
-        if (EveryOrder.explains(operations)) {
+        if (BruteForceChecker.explains(operations)) {
             return;
         }
         Explanation explanation = Explanation.of("k", operations);
         assertThat(explanation.conflict()).contains(explanation.breaking());
         List<Operation> core = onlyCertain(
                 operations, explanation.conflict(), explanation.breaking().endedAt());
-        assertThat(EveryOrder.explains(core)).isFalse();
+        assertThat(BruteForceChecker.explains(core)).isFalse();
         for (Operation spared : explanation.conflict()) {
             List<Operation> fewer = new ArrayList<>(explanation.conflict());
             fewer.remove(spared);
             if (!spared.equals(explanation.breaking())) {
-                assertThat(EveryOrder.explains(onlyCertain(
+                assertThat(BruteForceChecker.explains(onlyCertain(
                                 operations, fewer, explanation.breaking().endedAt())))
                         .isTrue();
             }
         }
-        assertThat(EveryOrder.explains(before(operations, explanation.breaking().endedAt())))
+        assertThat(BruteForceChecker.explains(
+                        before(operations, explanation.breaking().endedAt())))
                 .as("before the breaking event all was well")
                 .isTrue();
     }

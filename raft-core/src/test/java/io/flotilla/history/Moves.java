@@ -39,7 +39,7 @@ final class Moves {
     private final StateSpace states;
     private final Schedule schedule;
     private final Window window;
-    private final Watch watch;
+    private final Observers watch;
     private final boolean anyRefusals;
     /**
      * False to skip rarely needed moves: those that only a failed cas needs, and those for observers that are not
@@ -69,7 +69,7 @@ final class Moves {
     /** The queue of the breadth-first search. */
     private final ArrayDeque<Point> points = new ArrayDeque<>();
 
-    private final Map<Integer, BestOf> seen = new HashMap<>();
+    private final Map<Integer, DominanceSet> seen = new HashMap<>();
 
     /**
      * A search node.
@@ -89,7 +89,7 @@ final class Moves {
         states = plan.states();
         this.schedule = schedule;
         this.window = window;
-        watch = new Watch(plan, schedule, window);
+        watch = new Observers(plan, schedule, window);
         anyRefusals = steps.stream().anyMatch(step -> step.kind() == Kind.DIFFERS);
         thorough = true;
         refusals = anyRefusals;
@@ -156,9 +156,11 @@ final class Moves {
         addEnd(must.value());
         for (int before = 0; before < endCount; ) {
             before = endCount;
-            for (int i = 0; i < window.lookerCount(); i++) {
-                Step each = steps.get(window.looker(i));
-                if (each.kind() == Kind.CAS && !window.isUsed(from, window.looker(i)) && isBeforeAnEnd(each.target())) {
+            for (int i = 0; i < window.observerCount(); i++) {
+                Step each = steps.get(window.observer(i));
+                if (each.kind() == Kind.CAS
+                        && !window.isUsed(from, window.observer(i))
+                        && isBeforeAnEnd(each.target())) {
                     addEnd(each.value());
                 }
             }
@@ -289,7 +291,7 @@ final class Moves {
 
     private void go(Point point) {
         if (isWorth(point)
-                && seen.computeIfAbsent(point.kind(), kind -> new BestOf(window))
+                && seen.computeIfAbsent(point.kind(), kind -> new DominanceSet(window))
                         .add(point.here)) {
             points.add(point);
         }

@@ -63,7 +63,8 @@ final class Order {
         if (missing.isEmpty()) {
             return new Order(all, ordered);
         }
-        int[] moments = new int[ordered.size() + 2]; // the earliest time of each operation, with a sentinel at both ends
+        int[] moments =
+                new int[ordered.size() + 2]; // the earliest time of each operation, with a sentinel at both ends
         List<@Nullable Object> values = new ArrayList<>();
         values.add(null);
         List<Placed> result = new ArrayList<>();

@@ -40,7 +40,7 @@ final class Plan {
         boolean refusals = steps.stream().anyMatch(step -> step.kind() == Kind.DIFFERS);
         finishedByTexts = states.finishedByTexts();
         if (refusals) {
-            BitSet tellingNothing = new Sweep(this, steps).tellingNothing();
+            BitSet tellingNothing = new Sweep(this, steps).alwaysSatisfied();
             for (int i = tellingNothing.length() - 1; i >= 0; i = tellingNothing.previousSetBit(i - 1)) {
                 steps.remove(i);
             }

@@ -43,7 +43,7 @@ record Prefix(int line, boolean longest, int brokenAt, Order order) {
                 int line = lineOf(events, good);
                 order = Order.complete(upTo(operations, line), told(latest.before(), line));
             }
-            if (latest.refutedBy() != LinearizabilityChecker.UNKNOWN && !isToldLater(operations, latest.refutedBy())) {
+            if (latest.refutedBy() != LinearizabilityChecker.UNKNOWN && !failsLater(operations, latest.refutedBy())) {
                 bad = Math.min(bad, events.indexOf(latest.refutedBy()) + 1);
                 middle = bad - 1; // usually the history is linearizable up to there
             }
@@ -87,7 +87,7 @@ record Prefix(int line, boolean longest, int brokenAt, Order order) {
     }
 
     /** Whether an operation that is pending at that line fails later. Until then, it may have taken effect. */
-    private static boolean isToldLater(List<Operation> operations, int line) {
+    private static boolean failsLater(List<Operation> operations, int line) {
         return operations.stream()
                 .anyMatch(operation -> operation.end() == Operation.End.FAILED
                         && operation.invokedAt() < line

@@ -93,7 +93,7 @@ final class Relaxation {
             if (fewer.size() < width) {
                 fewer.add(each.branch());
             } else {
-                alike.merge(each.branch().state(), each.branch(), frontier.window()::either);
+                alike.merge(each.branch().state(), each.branch(), frontier.window()::merge);
             }
         }
         fewer.addAll(alike.values());

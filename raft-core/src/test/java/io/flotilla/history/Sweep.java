@@ -34,13 +34,13 @@ final class Sweep {
     /** The returned, certain changes with the latest invocations, latest first. */
     private final List<Step> replacing = new ArrayList<>();
 
-    private final BitSet tellingNothing = new BitSet();
+    private final BitSet alwaysSatisfied = new BitSet();
     private int contradictedAt = Operation.NEVER;
     /** The longest value observed since only appends have been pending; -1 for none. */
     private int grown = NOTHING;
 
     private int growingSince;
-    private int othersUnderWay;
+    private int othersPending;
 
     Sweep(Plan plan, List<Step> steps) {
         this.plan = plan;
@@ -57,8 +57,8 @@ final class Sweep {
     }
 
     /** The positions of the failed cas steps that any order satisfies. */
-    BitSet tellingNothing() {
-        return tellingNothing;
+    BitSet alwaysSatisfied() {
+        return alwaysSatisfied;
     }
 
     private void run() {
@@ -76,10 +76,10 @@ final class Sweep {
             Step step = steps.get(place[2]);
             boolean returns = place[1] == 1;
             if (isReset(step)) {
-                othersUnderWay += returns ? -1 : 1;
+                othersPending += returns ? -1 : 1;
                 growingSince = place[0];
                 grown = NOTHING;
-            } else if (step.observes() && othersUnderWay == 0) {
+            } else if (step.observes() && othersPending == 0) {
                 grow(step, returns, place[2], grownAtCall);
             }
             if (!returns) {
@@ -121,7 +121,7 @@ final class Sweep {
             contradictedAt = Math.min(contradictedAt, step.returnAt());
         }
         if (step.kind() == Kind.DIFFERS && (gone || latestReplacing(step.value()) > step.callAt())) {
-            tellingNothing.set(place);
+            alwaysSatisfied.set(place);
         }
         if (step.changes()) {
             int at = replacing.size();

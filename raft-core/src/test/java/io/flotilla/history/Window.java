@@ -13,9 +13,9 @@ final class Window {
     private final int[] open;
     private int openCount;
     /** The pending observers. */
-    private final int[] lookers;
+    private final int[] observers;
 
-    private int lookerCount;
+    private int observerCount;
     private int now;
 
     /** Bit sets by slot: pure observers, optional steps, certain cas steps, and other certain changes. */
@@ -31,7 +31,7 @@ final class Window {
         this.schedule = schedule;
         int words = schedule.slotCount() / Long.SIZE + 1;
         open = new int[schedule.slotCount()];
-        lookers = new int[schedule.slotCount()];
+        observers = new int[schedule.slotCount()];
         looks = new long[words];
         optional = new long[words];
         swaps = new long[words];
@@ -45,7 +45,7 @@ final class Window {
 
     void clear() {
         openCount = 0;
-        lookerCount = 0;
+        observerCount = 0;
         now = 0;
         for (long[] kind : new long[][] {looks, optional, swaps, changes}) {
             java.util.Arrays.fill(kind, 0);
@@ -55,7 +55,7 @@ final class Window {
     void begin(int step) {
         open[openCount++] = step;
         if (steps.get(step).value() >= 0) {
-            lookers[lookerCount++] = step;
+            observers[observerCount++] = step;
         }
         now = steps.get(step).callAt();
         stepOfSlot[schedule.slot(step)] = step;
@@ -71,7 +71,7 @@ final class Window {
         kind(step)[schedule.slot(step) / Long.SIZE] &= ~(1L << schedule.slot(step));
         openCount = without(step, open, openCount);
         if (steps.get(step).value() >= 0) {
-            lookerCount = without(step, lookers, lookerCount);
+            observerCount = without(step, observers, observerCount);
         }
     }
 
@@ -89,12 +89,12 @@ final class Window {
         return open[place];
     }
 
-    int lookerCount() {
-        return lookerCount;
+    int observerCount() {
+        return observerCount;
     }
 
-    int looker(int place) {
-        return lookers[place];
+    int observer(int place) {
+        return observers[place];
     }
 
     boolean isDone(Branch here, int step) {
@@ -129,7 +129,7 @@ final class Window {
             if (((more | less) & swaps[i]) != 0
                     || (more & (optional[i] | changes[i])) != 0
                     || (less & looks[i]) != 0
-                    || isDuty(less & changes[i], i, a.boundary())) {
+                    || anyTooLateToHide(less & changes[i], i, a.boundary())) {
                 return false;
             }
         }
@@ -140,7 +140,7 @@ final class Window {
      * Merges two configurations of one state into one that allows the continuations of both. The steps in which they
      * differ become free.
      */
-    Branch either(Branch a, Branch b) {
+    Branch merge(Branch a, Branch b) {
         long[] used = new long[looks.length];
         long[] free = new long[looks.length];
         for (int i = 0; i < used.length; i++) {
@@ -193,7 +193,7 @@ final class Window {
     }
 
     /** Whether one of these steps was invoked too late to be hidden. */
-    private boolean isDuty(long slots, int word, int boundary) {
+    private boolean anyTooLateToHide(long slots, int word, int boundary) {
         for (long left = slots; left != 0; left &= left - 1) {
             int slot = word * Long.SIZE + Long.numberOfTrailingZeros(left);
             if (steps.get(stepOfSlot[slot]).callAt() >= boundary) {

@@ -15,7 +15,7 @@ class CatchUpTest {
     @ParameterizedTest
     @EnumSource
     void aNewMemberBeginsWithASnapshot(StateMachineKind kind) {
-        LateStage late = new LateStage(kind, 10).started();
+        CatchUpFixture late = new CatchUpFixture(kind, 10).started();
         late.forget();
         late.propose(1, 1);
         late.fourthJoins();
@@ -28,7 +28,7 @@ class CatchUpTest {
         late.propose(4, 1);
     }
 
-    private static void restart(LateStage late, long host) {
+    private static void restart(CatchUpFixture late, long host) {
         late.stage.crash("h" + host);
         late.machine(host).crash();
         late.stage.start("h" + host).startReplica(1, late.machine(host).factory());
@@ -37,7 +37,7 @@ class CatchUpTest {
     @ParameterizedTest
     @EnumSource
     void aFounderThatWasAwayTakesASnapshot(StateMachineKind kind) {
-        LateStage late = new LateStage(kind, 10).started();
+        CatchUpFixture late = new CatchUpFixture(kind, 10).started();
         late.forget();
         late.leaveThirdBehind();
         late.thirdReturns();
@@ -53,14 +53,14 @@ class CatchUpTest {
     /** No log has the change any more, and no other follows. */
     @Test
     void membersThatCameMeanwhileAreInTheSnapshotAndThereAfterARestart() {
-        LateStage late = new LateStage(StateMachineKind.IN_MEMORY, 10).started();
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 10).started();
         late.leaveThirdBehind();
         late.fourthJoins();
         late.await(() -> late.info(1).membership().voters().containsKey(4L)
                 && !late.info(1).membership().isChanging());
         late.propose(1, 1);
-        late.sim.await(late.host(1).snapshot(1, LateStage.TIMEOUT));
-        late.sim.await(late.host(2).snapshot(1, LateStage.TIMEOUT));
+        late.sim.await(late.host(1).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(2).snapshot(1, CatchUpFixture.TIMEOUT));
         late.thirdReturns();
         late.awaitCaughtUp(3);
         assertThat(late.info(3).firstIndex()).isGreaterThan(25);
@@ -71,7 +71,7 @@ class CatchUpTest {
 
     @Test
     void whileItsMachineRecoversAReplicaVotesAndTakesEntriesAndNothingElse() {
-        LateStage late = new LateStage(StateMachineKind.IN_MEMORY, 10).started();
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 10).started();
         long leader = late.leaveThirdBehind();
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", "recovery-0", "recovery-1");
@@ -83,9 +83,9 @@ class CatchUpTest {
         late.stage.crash("h" + leader);
         late.await(() -> late.info(3 - leader).role().equals("leader"));
         late.propose(3 - leader, 5);
-        assertThat(late.sim.failure(late.host(3 - leader).transferLeadership(1, 3, LateStage.TIMEOUT)))
+        assertThat(late.sim.failure(late.host(3 - leader).transferLeadership(1, 3, CatchUpFixture.TIMEOUT)))
                 .isInstanceOf(FlotillaException.class);
-        assertThat(late.sim.failure(third.snapshot(1, LateStage.TIMEOUT))).isInstanceOf(FlotillaException.class);
+        assertThat(late.sim.failure(third.snapshot(1, CatchUpFixture.TIMEOUT))).isInstanceOf(FlotillaException.class);
         assertThat(third.info(1).lastIndex()).isEqualTo(late.info(3 - leader).lastIndex());
         late.stage.hang("h3");
         late.awaitCaughtUp(3);
@@ -95,13 +95,13 @@ class CatchUpTest {
     @ParameterizedTest
     @EnumSource
     void whatIsCommittedBeforeTheStateIsCapturedIsNotInTheSnapshot(StateMachineKind kind) {
-        LateStage late = new LateStage(kind, 10).started();
+        CatchUpFixture late = new CatchUpFixture(kind, 10).started();
         late.await(() -> late.leader() != 0);
         long leader = late.leader();
         long saver = leader % 3 + 1;
         late.awaitCaughtUp(saver);
         late.stage.hang("h" + saver, "snapshot-0", "snapshot-1");
-        var saved = late.host(saver).snapshot(1, LateStage.TIMEOUT);
+        var saved = late.host(saver).snapshot(1, CatchUpFixture.TIMEOUT);
         late.stage.runFor(10);
         late.propose(leader, 5);
         late.stage.runFor(500);
@@ -115,19 +115,19 @@ class CatchUpTest {
     /** Ongaro 2014, Figure 5.3, step 6: what the log holds already stays, since others may count on it. */
     @Test
     void aLogThatHasGrownPastTheSnapshotMeanwhileStays() {
-        LateStage late = new LateStage(StateMachineKind.IN_MEMORY, LateStage.LARGE).started();
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE).started();
         late.stage.crash("h3");
         late.machine(3).crash();
         late.await(() -> late.leader() != 0);
         long forgetful = late.leader();
         long other = 3 - forgetful;
         late.write(44);
-        late.sim.await(late.host(forgetful).snapshot(1, LateStage.TIMEOUT));
+        late.sim.await(late.host(forgetful).snapshot(1, CatchUpFixture.TIMEOUT));
         late.await(() -> late.info(forgetful).firstIndex() > 5);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", "transfer-0", "transfer-1", "transfer-2");
         late.await(() -> third.status().contains("fetching a snapshot"));
-        late.sim.await(late.host(forgetful).transferLeadership(1, other, LateStage.TIMEOUT));
+        late.sim.await(late.host(forgetful).transferLeadership(1, other, CatchUpFixture.TIMEOUT));
         late.awaitCaughtUp(3);
         late.propose(other, 5);
         late.stage.hang("h3");

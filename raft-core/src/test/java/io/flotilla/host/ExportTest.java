@@ -19,7 +19,7 @@ class ExportTest {
     @ParameterizedTest
     @EnumSource(StateMachineKind.class)
     void exportOnALaggingHostHasEveryAcknowledgedWrite(StateMachineKind kind, @TempDir Path directory) {
-        LateStage late = new LateStage(kind, 0).started();
+        CatchUpFixture late = new CatchUpFixture(kind, 0).started();
         late.host(3).exportSnapshot(1, directory.resolve("backup"));
         long lastIndex = late.info(late.leaveThirdBehind()).lastIndex();
 
@@ -31,7 +31,7 @@ class ExportTest {
 
     @Test
     void exportWithoutAQuorumHasTheLocalState(@TempDir Path directory) {
-        LateStage late = new LateStage(StateMachineKind.IN_MEMORY, 0).started();
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 0).started();
         SnapshotInfo first = late.host(1).exportSnapshot(1, directory.resolve("backup"));
         late.propose(1, 1);
         late.awaitCaughtUp(1);
@@ -46,7 +46,7 @@ class ExportTest {
 
     @Test
     void fullDiskInPrepareSnapshotFailsOnlyThatSnapshot(@TempDir Path directory) {
-        LateStage late = new LateStage(StateMachineKind.ON_DISK, 0).started();
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.ON_DISK, 0).started();
         late.machine(1).beforePrepare = () -> {
             throw new StorageFullException("full", new IOException());
         };

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** A replica's old state machine does no more work once its successor exists. */
 class MachineOverlapTest {
-    private final LateStage late = new LateStage(StateMachineKind.ON_DISK, 0).started();
+    private final CatchUpFixture late = new CatchUpFixture(StateMachineKind.ON_DISK, 0).started();
 
     private void leaveRunningThirdBehind() {
         late.stage.partition(List.of("h3"), List.of("h1", "h2"));
@@ -26,7 +26,7 @@ class MachineOverlapTest {
 
     @BeforeEach
     void leadOnFirstHost() {
-        late.sim.await(late.host(1).transferLeadership(1, 1, LateStage.TIMEOUT));
+        late.sim.await(late.host(1).transferLeadership(1, 1, CatchUpFixture.TIMEOUT));
     }
 
     /** The worker learns in one iteration that an update has returned and that the snapshot is complete. */
@@ -86,7 +86,7 @@ class MachineOverlapTest {
 
     @Test
     void removalClosesTheStateMachine() {
-        late.sim.await(late.host(1).removeMember(1, "h3", LateStage.TIMEOUT));
+        late.sim.await(late.host(1).removeMember(1, "h3", CatchUpFixture.TIMEOUT));
         late.stage.runFor(1_000);
         assertThat(late.machine(3).open()).isZero();
     }

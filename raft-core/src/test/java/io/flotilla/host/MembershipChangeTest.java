@@ -124,16 +124,16 @@ class MembershipChangeTest {
     /** Its log is deleted at once, and behind everything that it still writes. */
     @Test
     void aReplicaThatIsRemovedWhileItIsSavedLeavesNothingAndMayComeBackAtOnce() {
-        LateStage late = new LateStage(StateMachineKind.CONCURRENT, 10).started();
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.CONCURRENT, 10).started();
         late.await(() -> late.leader() != 0);
         long leader = late.leader();
         long leaving = leader % 3 + 1;
         NodeHost host = late.host(leaving);
         late.awaitCaughtUp(leaving);
         late.stage.hang("h" + leaving, "snapshot-0", "snapshot-1");
-        CompletableFuture<?> saved = host.snapshot(1, LateStage.TIMEOUT);
+        CompletableFuture<?> saved = host.snapshot(1, CatchUpFixture.TIMEOUT);
         late.propose(leader, 1);
-        late.sim.await(late.host(leader).removeMember(1, "h" + leaving, LateStage.TIMEOUT));
+        late.sim.await(late.host(leader).removeMember(1, "h" + leaving, CatchUpFixture.TIMEOUT));
         late.await(() -> late.info(leaving).role().equals("removed"));
         late.stage.hang("h" + leaving);
         late.sim.await(host.stopReplica(1));
@@ -141,7 +141,7 @@ class MembershipChangeTest {
         host.startReplica(GroupConfig.joining(1), late.machine(leaving).factory());
         late.stage.runFor(1_000);
         assertThat(late.stage.snapshots("h" + leaving).names()).isEmpty();
-        late.sim.await(late.host(leader).addMember(1, "h" + leaving, "", LateStage.TIMEOUT));
+        late.sim.await(late.host(leader).addMember(1, "h" + leaving, "", CatchUpFixture.TIMEOUT));
         late.awaitCaughtUp(leaving);
         late.stage.crash("h" + leaving);
         late.machine(leaving).crash();

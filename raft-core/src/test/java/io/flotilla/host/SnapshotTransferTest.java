@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class SnapshotTransferTest {
     private static final List<String> FOUNDERS = List.of("h1", "h2");
 
-    private final LateStage late = new LateStage(StateMachineKind.IN_MEMORY, LateStage.LARGE).started();
+    private final CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE).started();
     private final SnapshotDisk disk = late.stage.snapshots("h3");
 
     /** The third host is in the middle of a snapshot of so many parts that it will not have it for a second. */
@@ -48,13 +48,13 @@ class SnapshotTransferTest {
 
     @Test
     void whoLacksOneIsNamedAgainWhileItIsMadeAndOneIsEnough() {
-        LateStage disks = new LateStage(StateMachineKind.ON_DISK, 10).started();
+        CatchUpFixture disks = new CatchUpFixture(StateMachineKind.ON_DISK, 10).started();
         disks.await(() -> disks.info(1).firstIndex() > 10);
         String leader = "h" + disks.leader();
         disks.stage.hang(leader, "snapshot-0", "snapshot-1");
         disks.fourthJoins();
         disks.stage.runFor(5_000);
-        var written = disks.host(1).propose(1, new byte[10], LateStage.TIMEOUT);
+        var written = disks.host(1).propose(1, new byte[10], CatchUpFixture.TIMEOUT);
         disks.proposed++;
         disks.stage.runFor(5_000);
         disks.stage.hang(leader);
@@ -67,7 +67,7 @@ class SnapshotTransferTest {
 
     @Test
     void whileTheLeadersHostIsBusyAnotherMemberSends() {
-        LateStage busy = new LateStage(StateMachineKind.IN_MEMORY, LateStage.LARGE);
+        CatchUpFixture busy = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE);
         busy.stage.setSnapshotLimits(new SnapshotLimits(1, 1, Long.MAX_VALUE));
         busy.started().forget();
         String leader = "h" + busy.leaveThirdBehind();
@@ -88,14 +88,14 @@ class SnapshotTransferTest {
         late.forget();
         late.leaveThirdBehind();
         late.stage.runFor(1_000);
-        late.sim.await(late.host(1).snapshot(1, LateStage.TIMEOUT));
-        late.sim.await(late.host(2).snapshot(1, LateStage.TIMEOUT));
+        late.sim.await(late.host(1).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(2).snapshot(1, CatchUpFixture.TIMEOUT));
         FOUNDERS.forEach(host -> late.stage.setDelay(host, "h3", 150));
         long before = disk.written();
         late.thirdReturns();
         late.await(() -> disk.unfinished() == 1);
         late.stage.runFor(300);
-        late.sim.await(late.host(1).transferLeadership(1, 3 - late.leader(), LateStage.TIMEOUT));
+        late.sim.await(late.host(1).transferLeadership(1, 3 - late.leader(), CatchUpFixture.TIMEOUT));
         late.stage.crash("h" + (3 - late.leader()));
         late.awaitCaughtUp(3);
         assertThat(disk.written() - before).isEqualTo(length());
@@ -118,7 +118,7 @@ class SnapshotTransferTest {
         NodeHost third = fetching();
         int before = late.machine(3).recoveries();
         late.write(40);
-        FOUNDERS.forEach(host -> late.sim.await(late.stage.host(host).snapshot(1, LateStage.TIMEOUT)));
+        FOUNDERS.forEach(host -> late.sim.await(late.stage.host(host).snapshot(1, CatchUpFixture.TIMEOUT)));
         late.write(1);
         late.awaitCaughtUp(3);
         assertThat(late.machine(3).recoveries()).isEqualTo(before + 1);
@@ -157,7 +157,7 @@ class SnapshotTransferTest {
         fetching();
         long leader = late.leader();
         late.write(40);
-        late.sim.await(late.host(leader).snapshot(1, LateStage.TIMEOUT));
+        late.sim.await(late.host(leader).snapshot(1, CatchUpFixture.TIMEOUT));
         late.stage.partition(FOUNDERS, List.of("h3"));
         long held = late.info(leader).firstIndex();
         late.stage.runFor(20_000);
@@ -202,9 +202,9 @@ class SnapshotTransferTest {
         NodeHost first = late.stage.start("h1");
         for (long group = 2; group < 2 + groups; group++) {
             first.startReplica(GroupConfig.founding(group, 1, java.util.Map.of(1L, "h1")), machines.factory());
-            late.sim.await(first.ready(group, LateStage.TIMEOUT));
-            late.sim.await(first.propose(group, new byte[10], LateStage.TIMEOUT));
-            late.sim.await(first.snapshot(group, LateStage.TIMEOUT));
+            late.sim.await(first.ready(group, CatchUpFixture.TIMEOUT));
+            late.sim.await(first.propose(group, new byte[10], CatchUpFixture.TIMEOUT));
+            late.sim.await(first.snapshot(group, CatchUpFixture.TIMEOUT));
         }
         late.stage.runFor(1_000);
         NodeHost fourth = late.stage.start("h4");
@@ -212,7 +212,7 @@ class SnapshotTransferTest {
         long begun = late.stage.nowMs();
         for (long group = 2; group < 2 + groups; group++) {
             fourth.startReplica(GroupConfig.joining(group), copies.factory());
-            var unused = first.addMember(group, "h4", "h4:1", LateStage.TIMEOUT);
+            var unused = first.addMember(group, "h4", "h4:1", CatchUpFixture.TIMEOUT);
         }
         return begun;
     }

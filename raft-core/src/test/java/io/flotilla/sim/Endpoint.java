@@ -85,7 +85,7 @@ final class Endpoint implements Transport {
         long lastArrivalNs;
         long sent;
         /** Frames in flight on the current connection. */
-        long underWay;
+        long inFlight;
 
         long dropped;
         /** Data frames that wait for {@link Link#holdData} to end. */
@@ -144,7 +144,7 @@ final class Endpoint implements Transport {
         Lane lane = lanes[SimHost.indexOf(hostId)];
         if (closed
                 || lane.connectedTo == null
-                || !network.between(host.index(), lane.target).hasRoom(world.nowNs(), lane.underWay)) {
+                || !network.between(host.index(), lane.target).hasCapacity(world.nowNs(), lane.inFlight)) {
             lane.dropped++;
             return false;
         }
@@ -158,8 +158,8 @@ final class Endpoint implements Transport {
         if (observer != null && bytes[FrameCodec.TYPE_OFFSET] == FrameType.MESSAGES.code()) {
             show(bytes.length, observer);
         }
-        if (bytes[FrameCodec.TYPE_OFFSET] == FrameType.REQUEST.code() && network.isOverheard(host.index())) {
-            overhear(lane, bytes);
+        if (bytes[FrameCodec.TYPE_OFFSET] == FrameType.REQUEST.code() && network.hasForger(host.index())) {
+            forgeResponses(lane, bytes);
         }
         if (frame.isControl() || (lane.held.isEmpty() && !holdsData(lane))) {
             transmit(lane, bytes);
@@ -198,7 +198,7 @@ final class Endpoint implements Transport {
         }
     }
 
-    private void overhear(Lane lane, byte[] bytes) {
+    private void forgeResponses(Lane lane, byte[] bytes) {
         try {
             RequestCodec.decodeRequests(
                     scratch, 0, bytes.length, request -> network.onRequest(host.index(), lane.target, request));
@@ -246,10 +246,10 @@ final class Endpoint implements Transport {
         } else {
             arrivalNs += numbers.below(meanNs * 10);
         }
-        lane.underWay++;
+        lane.inFlight++;
         world.at(arrivalNs, new Delivery(lane, lane.connection, bytes));
         if (single && raft && !torn && link.repeatsNow(now, numbers)) {
-            lane.underWay++;
+            lane.inFlight++;
             world.at(arrivalNs + numbers.below(meanNs * 20), new Delivery(lane, lane.connection, bytes.clone()));
         }
     }
@@ -334,12 +334,12 @@ final class Endpoint implements Transport {
     private void failed(Lane lane, String problem) {
         lane.connectedTo = null;
         lane.connection++;
-        lane.underWay = 0;
+        lane.inFlight = 0;
         lane.held.clear();
         lane.lastArrivalNs = 0;
         lane.problem = problem;
         dial(lane);
-        ears().onUnreachable(SimHost.nameOf(lane.target));
+        requireListener().onUnreachable(SimHost.nameOf(lane.target));
     }
 
     private void dial(Lane lane) {
@@ -368,10 +368,11 @@ final class Endpoint implements Transport {
             return;
         }
         String target = SimHost.nameOf(lane.target);
-        boolean stranger = other.host.index() != lane.target;
-        HandshakeRefusedException refusal = other.judge(this, ears().handshake(target), null, stranger);
-        if (refusal == null || stranger) {
-            refusal = judge(other, other.ears().handshake(host.toString()), target, stranger);
+        boolean wrongHost = other.host.index() != lane.target;
+        HandshakeRefusedException refusal =
+                other.checkHandshake(this, requireListener().handshake(target), null, wrongHost);
+        if (refusal == null || wrongHost) {
+            refusal = checkHandshake(other, other.requireListener().handshake(host.toString()), target, wrongHost);
         }
         if (refusal != null) {
             lane.problem = String.valueOf(refusal.getMessage());
@@ -380,7 +381,7 @@ final class Endpoint implements Transport {
             return;
         }
         lane.connectedTo = other;
-        ears().onConnected(target);
+        requireListener().onConnected(target);
     }
 
     /**
@@ -389,23 +390,23 @@ final class Endpoint implements Transport {
      *
      * @return null if the engine accepts it
      */
-    private @Nullable HandshakeRefusedException judge(
-            Endpoint from, byte[] handshake, @Nullable String called, boolean stranger) {
+    private @Nullable HandshakeRefusedException checkHandshake(
+            Endpoint from, byte[] handshake, @Nullable String called, boolean wrongHost) {
         UnsafeBuffer frame = new UnsafeBuffer(handshake);
         try {
-            ears().accept(frame, 0, handshake.length, called, null);
+            requireListener().accept(frame, 0, handshake.length, called, null);
         } catch (HandshakeRefusedException e) {
             return e;
         }
-        world.expect(!stranger, Invariant.ISOLATION, host + " takes " + from.host + " for another");
+        world.expect(!wrongHost, Invariant.ISOLATION, host + " takes " + from.host + " for another");
         world.expect(
-                host.disk().mayMeet(from.host, frame),
+                host.disk().mayAcceptHandshake(from.host, frame),
                 Invariant.ISOLATION,
                 host + " takes back " + from.host + " with another store");
         return null;
     }
 
-    private TransportListener ears() {
+    private TransportListener requireListener() {
         TransportListener present = listener;
         if (present == null) {
             throw new IllegalStateException(host + " was not started");
@@ -438,7 +439,7 @@ final class Endpoint implements Transport {
             } else if (other.host.pausedUntilNs() > now) {
                 again(other.host.pausedUntilNs());
             } else {
-                lane.underWay--;
+                lane.inFlight--;
                 arrive(other);
             }
         }
@@ -449,7 +450,7 @@ final class Endpoint implements Transport {
                 if (bytes.length <= FrameCodec.TYPE_OFFSET || !isRaft(bytes)) {
                     lose(lane.target, "cut"); // other frames are lost only with their connection
                 } else {
-                    lane.underWay--;
+                    lane.inFlight--;
                 }
                 return;
             }
@@ -484,10 +485,10 @@ final class Endpoint implements Transport {
             boolean early = world.isJudged()
                     && isRaft(bytes)
                     && other.host.isUp()
-                    && !other.host.disk().hasMet(host);
+                    && !other.host.disk().knowsIncarnationOf(host);
             long droppedBefore = early ? other.host.droppedFrames() : 0;
             try {
-                other.ears().onFrame(host.toString(), scratch, 0, bytes.length);
+                other.requireListener().onFrame(host.toString(), scratch, 0, bytes.length);
             } catch (BadFrameException e) {
                 throw world.violated(Invariant.WELL_FORMED, "a frame of our own making is refused", e);
             }
@@ -495,7 +496,7 @@ final class Endpoint implements Transport {
                     !early || other.host.droppedFrames() > droppedBefore,
                     Invariant.ISOLATION,
                     other.host + " hears " + host + " before it has noted which store it met");
-            other.ears().onFramesEnd();
+            other.requireListener().onFramesEnd();
         }
     }
 }

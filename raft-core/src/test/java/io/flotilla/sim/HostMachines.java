@@ -107,12 +107,12 @@ public final class HostMachines {
 
     /** Alternates between an exception and an error, because a state machine may throw either. */
     private void fail(MachineCall call) {
-        String words = "this machine was told to fail: " + call;
+        String message = "this machine was told to fail: " + call;
         failures++;
         if (failures % 2 == 0) {
-            throw new IllegalStateException(words);
+            throw new IllegalStateException(message);
         }
-        throw new StackOverflowError(words);
+        throw new StackOverflowError(message);
     }
 
     private boolean take(Map<Long, Long> of, long group) {

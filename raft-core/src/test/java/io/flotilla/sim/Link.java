@@ -98,7 +98,7 @@ public final class Link {
     }
 
     /** Whether another frame fits, given the number in flight. */
-    boolean hasRoom(long nowNs, long underWay) {
+    boolean hasCapacity(long nowNs, long underWay) {
         return nowNs >= narrowUntilNs || underWay < narrowFrames;
     }
 

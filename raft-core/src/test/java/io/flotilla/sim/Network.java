@@ -99,7 +99,7 @@ public final class Network {
     }
 
     /** Whether any host forges responses to this host's requests. */
-    boolean isOverheard(int from) {
+    boolean hasForger(int from) {
         for (Link[] row : links) {
             if (row[from].forgesAnswers(world.nowNs())) {
                 return true;
@@ -114,7 +114,7 @@ public final class Network {
             if (other != to && links[other][from].forgesAnswers(world.nowNs())) {
                 FrameWriter writer = new FrameWriter();
                 writer.begin(FrameType.RESPONSE);
-                writer.add(lieOf(request));
+                writer.add(forgedResponse(request));
                 FrameParts frame = new FrameParts();
                 writer.finish(frame);
                 forge(other + 1L, from + 1L, frame);
@@ -122,7 +122,7 @@ public final class Network {
         }
     }
 
-    private static HostResponse lieOf(HostRequest request) {
+    private static HostResponse forgedResponse(HostRequest request) {
         return request instanceof HostRequest.Propose
                         || request instanceof HostRequest.CallGroup
                         || request instanceof HostRequest.CallHost

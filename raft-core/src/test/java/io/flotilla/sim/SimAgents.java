@@ -29,7 +29,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     private List<String> hanging = List.of();
 
     /** The postponed iterations of hung agents. */
-    private final List<Turn> held = new ArrayList<>();
+    private final List<Iteration> held = new ArrayList<>();
 
     private final InternalLimits limits;
 
@@ -74,8 +74,8 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     long storeOwesNs() {
         long owed = 0;
         for (SimAgent agent : agents) {
-            if (agent.pace == Pace.DISK && agent.isOwing) {
-                owed = Math.max(owed, world.nowNs() - agent.owingSinceNs);
+            if (agent.pace == Pace.DISK && agent.hasWork) {
+                owed = Math.max(owed, world.nowNs() - agent.hasWorkSinceNs);
             }
         }
         return owed;
@@ -107,7 +107,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     void finishWrites() {
         for (SimAgent agent : agents) {
             if (agent.pace == Pace.DISK && agent.woken) {
-                agent.turn(false);
+                agent.runIteration(false);
             }
         }
     }
@@ -132,14 +132,14 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
          * Whether it was woken since its last iteration, and so has work. After an iteration with work, it runs again
          * by itself.
          */
-        private boolean isOwing;
+        private boolean hasWork;
 
-        private long owingSinceNs;
+        private long hasWorkSinceNs;
         private boolean stopped;
         /** Whether an iteration is in progress. Other events run while its user code takes time. */
         private boolean running;
 
-        private @Nullable Turn next;
+        private @Nullable Iteration next;
         private int spins;
 
         SimAgent(EngineAgent agent, FailureListener onFailure) {
@@ -150,14 +150,14 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
 
         @Override
         public void wake() {
-            if (!isOwing) {
-                isOwing = true;
-                owingSinceNs = world.nowNs();
+            if (!hasWork) {
+                hasWork = true;
+                hasWorkSinceNs = world.nowNs();
             }
-            lookLater();
+            scheduleIteration();
         }
 
-        private void lookLater() {
+        private void scheduleIteration() {
             if (!woken) {
                 woken = true;
                 long delayNs = pace == Pace.DISK ? host.diskDelayNs() : host.cpuDelayNs();
@@ -166,17 +166,17 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         }
 
         private void schedule(long atNs, boolean timer) {
-            Turn turn = new Turn(this, timer);
+            Iteration turn = new Iteration(this, timer);
             next = turn;
             world.at(atNs, turn);
         }
 
-        void turn(boolean timer) {
+        void runIteration(boolean timer) {
             woken = false;
-            if (pace == Pace.DISK && isOwing && world.nowNs() - owingSinceNs > LATE_NS) {
+            if (pace == Pace.DISK && hasWork && world.nowNs() - hasWorkSinceNs > LATE_NS) {
                 lateNs = world.nowNs();
             }
-            isOwing = false;
+            hasWork = false;
             running = true;
             int work;
             try {
@@ -197,7 +197,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
             boolean missed = woken && next == null;
             woken &= !missed;
             if (work > 0 || missed) {
-                lookLater();
+                scheduleIteration();
             } else if (!woken) {
                 sleep();
             }
@@ -230,11 +230,11 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     }
 
     /** One scheduled iteration of an agent. It is skipped if a newer one has replaced it. */
-    private final class Turn extends SimEvent {
+    private final class Iteration extends SimEvent {
         private final SimAgent agent;
         private final boolean timer;
 
-        Turn(SimAgent agent, boolean timer) {
+        Iteration(SimAgent agent, boolean timer) {
             this.agent = agent;
             this.timer = timer;
         }
@@ -257,7 +257,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
                 return;
             }
             agent.next = null;
-            agent.turn(timer);
+            agent.runIteration(timer);
         }
     }
 }

@@ -80,13 +80,13 @@ public final class SimStore implements LogDb {
 
         private boolean hidesLog;
         /** The persisted store incarnation of each peer. */
-        private final Map<String, Long> met = new TreeMap<>();
+        private final Map<String, Long> peerIncarnations = new TreeMap<>();
         /** The persisted store position of each peer. */
         private final Map<String, StorePoint> seen = new TreeMap<>();
         /** The persisted position of this store. */
         private StorePoint point = StorePoint.NONE;
 
-        private long mendNs;
+        private long restartDelayNs;
         private long failedAtNs = NEVER;
 
         Disk(World world, SimHost host, Setup setup) {
@@ -124,7 +124,7 @@ public final class SimStore implements LogDb {
 
         void wipe() {
             wipes++;
-            met.clear();
+            peerIncarnations.clear();
             seen.clear();
             snapshots.wipe();
             image = newImage();
@@ -132,15 +132,15 @@ public final class SimStore implements LogDb {
 
         /** Copies the durable logs and snapshots. The state machines' own disks are not included. */
         public Copy copy() {
-            return new Copy(image.copy(), snapshots.copy(), new TreeMap<>(met), point);
+            return new Copy(image.copy(), snapshots.copy(), new TreeMap<>(peerIncarnations), point);
         }
 
         /** Restores a copy, which can be reused. No process may be using the disk. */
         public void rollBack(Copy copy) {
             image = copy.log.copy();
             snapshots.restore(copy.snapshots);
-            met.clear();
-            met.putAll(copy.met);
+            peerIncarnations.clear();
+            peerIncarnations.putAll(copy.met);
             point = copy.point;
         }
 
@@ -207,7 +207,7 @@ public final class SimStore implements LogDb {
          */
         public void failNextSave(FailedSave how, long restartNs) {
             failNext = how;
-            mendNs = restartNs;
+            restartDelayNs = restartNs;
         }
 
         /** Flips one bit of a metadata record when the store is next opened. */
@@ -233,18 +233,19 @@ public final class SimStore implements LogDb {
         }
 
         /** Whether that host's store incarnation is persisted on this disk. */
-        boolean hasMet(SimHost other) {
-            return met.containsKey(other.toString());
+        boolean knowsIncarnationOf(SimHost other) {
+            return peerIncarnations.containsKey(other.toString());
         }
 
         /**
          * False if that host's handshake has another store than the persisted one, and lacks {@link Handshake#JOINS}.
          */
-        boolean mayMeet(SimHost other, DirectBuffer handshake) {
+        boolean mayAcceptHandshake(SimHost other, DirectBuffer handshake) {
             try {
-                Handshake said = HandshakeCodec.decode(handshake, 0, handshake.capacity());
-                long store = said.storeIncarnation();
-                return (said.features() & Handshake.JOINS) != 0 || met.getOrDefault(other.toString(), store) == store;
+                Handshake decoded = HandshakeCodec.decode(handshake, 0, handshake.capacity());
+                long store = decoded.storeIncarnation();
+                return (decoded.features() & Handshake.JOINS) != 0
+                        || peerIncarnations.getOrDefault(other.toString(), store) == store;
             } catch (BadFrameException e) {
                 throw world.violated(Invariant.WELL_FORMED, other + " sends a bad handshake", e);
             }
@@ -255,7 +256,7 @@ public final class SimStore implements LogDb {
                 byte[] value = record.value();
                 if (value != null && record.key().startsWith(PINS)) {
                     StoredRecord.PinRecord pin = RecordCodec.decode(value, StoredRecord.PinRecord.class);
-                    met.put(pin.hostId(), pin.storeIncarnation());
+                    peerIncarnations.put(pin.hostId(), pin.storeIncarnation());
                 } else if (value != null && record.key().startsWith(SEEN)) {
                     StoredRecord.SeenRecord noted = RecordCodec.decode(value, StoredRecord.SeenRecord.class);
                     seen.put(noted.hostId(), noted.point());
@@ -270,7 +271,7 @@ public final class SimStore implements LogDb {
         /** Hides a group's log at the next open. The process restarts {@code restartNs} later. */
         public void hideLog(long group, long restartNs) {
             hiddenGroup = group;
-            mendNs = restartNs;
+            restartDelayNs = restartNs;
         }
 
         /** Whether a group's log is hidden from this process. */
@@ -284,7 +285,7 @@ public final class SimStore implements LogDb {
                     .toList();
             hidesLog = seen.size() < all.size();
             if (hidesLog) {
-                host.excuse(mendNs);
+                host.excuse(restartDelayNs);
             } else {
                 hiddenGroup = 0;
             }
@@ -294,7 +295,7 @@ public final class SimStore implements LogDb {
         /** Flips one bit in each of the next {@code count} reads. The process restarts {@code restartNs} later. */
         public void flipReads(int count, long restartNs) {
             flips = count;
-            mendNs = restartNs;
+            restartDelayNs = restartNs;
         }
     }
 
@@ -336,7 +337,7 @@ public final class SimStore implements LogDb {
         } catch (LogDbException e) {
             if (failure != null) {
                 disk.failedAtNs = disk.world.nowNs();
-                disk.host.excuse(disk.mendNs);
+                disk.host.excuse(disk.restartDelayNs);
             }
             if (failure == FailedSave.WRITTEN) {
                 disk.onSaved(written);
@@ -355,7 +356,7 @@ public final class SimStore implements LogDb {
         List<EntryBlock> blocks = store.read(key, low, high, maxBytes);
         if (disk.flips > 0 && !blocks.isEmpty()) {
             disk.flips--;
-            disk.host.excuse(disk.mendNs);
+            disk.host.excuse(disk.restartDelayNs);
             readFlipped(key, blocks.get(0));
         }
         return blocks;

@@ -1,6 +1,6 @@
 package io.flotilla.sim;
 
-import io.flotilla.sim.peace.Liveness;
+import io.flotilla.sim.liveness.Liveness;
 import io.flotilla.sim.work.Clients;
 import io.flotilla.sim.work.Workload;
 import java.util.List;
@@ -34,7 +34,7 @@ public final class Simulation {
         clients.start();
         FeatureAdmin admin = new FeatureAdmin(world);
         admin.start();
-        storm(world);
+        injectFaults(world);
         admin.stop();
         if (!scenario.shape().is(Setting.FOUNDING)) {
             new Liveness(world, clients, workload).run();
@@ -50,7 +50,7 @@ public final class Simulation {
                 world.hash());
     }
 
-    private static void storm(World world) {
+    private static void injectFaults(World world) {
         List<Fault> faults = world.scenario().faults();
         long events = world.shape().get(Setting.EVENTS);
         int next = 0;

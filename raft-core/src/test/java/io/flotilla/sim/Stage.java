@@ -34,7 +34,7 @@ public final class Stage {
     private static final long MS = 1_000_000;
 
     /** A running process. */
-    private record Life(NodeHost node, SimAgents agents, Endpoint endpoint) {}
+    private record RunningHost(NodeHost node, SimAgents agents, Endpoint endpoint) {}
 
     private final World world;
     private final EngineConfig engine;
@@ -42,13 +42,13 @@ public final class Stage {
     private final Set<String> withoutSupport = new TreeSet<>();
     private final TreeMap<String, String> addresses = new TreeMap<>();
     /** Per-host overrides of {@link #addresses} in the configuration. */
-    private final TreeMap<String, Map<String, String>> told = new TreeMap<>();
+    private final TreeMap<String, Map<String, String>> configuredAddresses = new TreeMap<>();
     /** Per-host listen addresses that differ from {@link #addresses}. */
-    private final TreeMap<String, String> places = new TreeMap<>();
+    private final TreeMap<String, String> listenAddresses = new TreeMap<>();
 
     private final TreeMap<String, InMemoryDisk> disks = new TreeMap<>();
     private final TreeMap<String, SnapshotDisk> snapshots = new TreeMap<>();
-    private final TreeMap<String, Life> lives = new TreeMap<>();
+    private final TreeMap<String, RunningHost> running = new TreeMap<>();
     private SnapshotLimits snapshotLimits = SnapshotLimits.DEFAULT;
     private @Nullable HostListener listener;
     private BiConsumer<String, NodeHostConfig.Builder> settings = (hostId, config) -> {};
@@ -97,7 +97,7 @@ public final class Stage {
     public NodeHost start(String diskOf, String deployment, String hostId, RandomSource random) {
         SimHost host = hostOf(diskOf);
         SimAgents agents = new SimAgents(world, host, limits.withSupport(!withoutSupport.contains(hostId)));
-        String listens = places.getOrDefault(hostId, addresses.getOrDefault(hostId, hostId + ":1"));
+        String listens = listenAddresses.getOrDefault(hostId, addresses.getOrDefault(hostId, hostId + ":1"));
         Endpoint endpoint = new Endpoint(world, host, listens, true);
         NodeHostConfig.Builder config = NodeHostConfig.builder(
                         deployment,
@@ -106,7 +106,7 @@ public final class Stage {
                         stores.apply(diskOf, disk(diskOf).factory()),
                         (ours, self, address, time) -> endpoint)
                 .listenAddress(listens)
-                .addresses(told.getOrDefault(hostId, addresses))
+                .addresses(configuredAddresses.getOrDefault(hostId, addresses))
                 .engine(engine)
                 .clock(host.clock())
                 .random(random)
@@ -117,7 +117,7 @@ public final class Stage {
                 .directoryGuard(directory -> () -> {});
         settings.accept(hostId, config);
         NodeHost node = NodeHost.open(config.build());
-        lives.put(hostId, new Life(node, agents, endpoint));
+        running.put(hostId, new RunningHost(node, agents, endpoint));
         return node;
     }
 
@@ -172,19 +172,19 @@ public final class Stage {
 
     /** A running host. */
     public NodeHost host(String hostId) {
-        return present(lives, hostId).node;
+        return present(running, hostId).node;
     }
 
     /** The running hosts by name. */
     public Map<String, NodeHost> hosts() {
         TreeMap<String, NodeHost> hosts = new TreeMap<>();
-        lives.forEach((hostId, life) -> hosts.put(hostId, life.node));
+        running.forEach((hostId, life) -> hosts.put(hostId, life.node));
         return hosts;
     }
 
     /** Crashes a host. Its unsynced writes are lost. */
     public void crash(String hostId) {
-        Life life = lives.remove(hostId);
+        RunningHost life = running.remove(hostId);
         if (life != null) {
             life.endpoint.vanish();
             life.agents.crash();
@@ -195,7 +195,7 @@ public final class Stage {
 
     /** Hangs a host's agents of these roles, as if a call did not return. Pass none to resume all. */
     public void hang(String hostId, String... roleNames) {
-        present(lives, hostId).agents.hang(roleNames);
+        present(running, hostId).agents.hang(roleNames);
     }
 
     /** Hangs or resumes the reads and writes of a host's store. */
@@ -217,17 +217,17 @@ public final class Stage {
     /** Changes a host's listen address from its next start, and updates the other hosts' configuration. */
     public void move(String hostId, String address) {
         addresses.put(hostId, address);
-        lives.values().forEach(life -> life.node.setAddresses(addresses));
+        running.values().forEach(life -> life.node.setAddresses(addresses));
     }
 
     /** Changes a host's listen address from its next start, without updating the other hosts. */
     public void moveUntold(String hostId, String address) {
-        places.put(hostId, address);
+        listenAddresses.put(hostId, address);
     }
 
     /** Configures a host with only these peer addresses from its next start. */
     public void tell(String hostId, Map<String, String> book) {
-        told.put(hostId, book);
+        configuredAddresses.put(hostId, book);
     }
 
     /** Cuts or heals a one-way link. A connection needs both directions to be established, and then only its own. */

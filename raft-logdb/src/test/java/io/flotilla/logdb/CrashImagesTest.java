@@ -2,7 +2,7 @@ package io.flotilla.logdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.logdb.CutDisk.Loss;
+import io.flotilla.logdb.PowerLossDisk.Loss;
 import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.logdb.workload.BatchSeries;
 import io.flotilla.sim.run.Replay;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CrashImagesTest {
     private static final int LIVES = Integer.getInteger("flotilla.logdb.crashLives", 4);
     private static final int BATCHES = 100;
-    private static final List<TracedLife.End> ENDS = List.of(TracedLife.End.values());
+    private static final List<TracedProcess.End> ENDS = List.of(TracedProcess.End.values());
     private static final int LIED_ABOUT = 40;
 
     private final long seed = Long.getLong("flotilla.logdb.seed", System.nanoTime());
@@ -46,10 +46,10 @@ class CrashImagesTest {
         System.out.println(
                 "again: " + Replay.command("raft-logdb", "CrashImagesTest") + " -Dflotilla.logdb.seed=" + seed);
         CrashImages images = new CrashImages(scratch.resolve("image"), seed);
-        TracedLife.Start start = TracedLife.Start.nothing(new BatchSeries(seed));
+        TracedProcess.Start start = TracedProcess.Start.nothing(new BatchSeries(seed));
         for (int i = 1; i <= LIVES; i++) {
-            TracedLife.End end = ENDS.get(i % ENDS.size());
-            TracedLife life = new TracedLife(images, start, end, random);
+            TracedProcess.End end = ENDS.get(i % ENDS.size());
+            TracedProcess life = new TracedProcess(images, start, end, random);
             life.run(scratch, scratch.resolve("host" + i).resolve("store"), BATCHES);
             start = life.next();
         }
@@ -68,8 +68,8 @@ class CrashImagesTest {
         BatchSeries series = new BatchSeries(seed);
         List<StoreEvent> events = StoreTrace.ofSeries(
                 scratch, scratch.resolve("store"), series, LIED_ABOUT, WalStore.Limits.NO_FILES.directCommits());
-        CutDisk honest = new CutDisk(new byte[0]);
-        CutDisk lying = new CutDisk(new byte[0]);
+        PowerLossDisk honest = new PowerLossDisk(new byte[0]);
+        PowerLossDisk lying = new PowerLossDisk(new byte[0]);
         int acknowledged = 0;
         for (StoreEvent event : events) {
             if (event instanceof StoreEvent.Said said) {
@@ -83,7 +83,7 @@ class CrashImagesTest {
                     lying.flush();
                 }
             } else if (event instanceof StoreEvent.Written written) {
-                for (CutDisk disk : List.of(honest, lying)) {
+                for (PowerLossDisk disk : List.of(honest, lying)) {
                     disk.write(written.offset(), written.bytes());
                     if (written.flushed()) {
                         disk.flush(written.offset(), written.bytes().length);
@@ -96,7 +96,8 @@ class CrashImagesTest {
     }
 
     /** How a process ends that opens what is left of a disk without the pages that were not flushed. */
-    private int ends(CutDisk disk, BatchSeries series, int acknowledged) throws IOException, InterruptedException {
+    private int ends(PowerLossDisk disk, BatchSeries series, int acknowledged)
+            throws IOException, InterruptedException {
         Path directory = scratch.resolve("opened");
         new CrashImages(directory, seed).layOut(Map.of("data.mdb", disk.image(Loss.ALL, random)));
         Process child = SavingChild.start(

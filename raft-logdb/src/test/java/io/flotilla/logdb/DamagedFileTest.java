@@ -92,7 +92,7 @@ class DamagedFileTest {
         }
     }
 
-    /** Without commit files: damage to those is for other tests. */
+    /** Without WAL files: damage to those is for other tests. */
     private static LogDb open(Path store) throws LogDbException {
         return LmdbLogDb.open(store, LmdbStore.MAP_BYTES, Compactor.Effort.DEFAULT, WalStore.Limits.NO_FILES);
     }

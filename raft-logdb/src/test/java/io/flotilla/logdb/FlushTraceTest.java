@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class FlushTraceTest {
     private static final int BATCHES = 60;
-    /** After how many commits a store has commit files. */
+    /** After how many commits a store has WAL files. */
     private static final int AT_ONCE = 1;
 
     private static final int NEVER = WalStore.Limits.NO_FILES.directCommits();
@@ -49,7 +49,7 @@ class FlushTraceTest {
     void aSmallBatchCostsOneWriteAndOneFlush(@TempDir Path directory) throws Exception {
         String steps = steps(directory, AT_ONCE);
 
-        // C a commit file written
+        // C a WAL file written
         assertThat(steps).matches(".*(CFA){" + BATCHES / 2 + "}");
     }
 

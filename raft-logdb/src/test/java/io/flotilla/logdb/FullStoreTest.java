@@ -34,7 +34,7 @@ class FullStoreTest {
     private static final int MAP_BYTES = 6 << 20;
     private static final int MAX_TRIES = 8;
 
-    /** Commit files from the first commit on, of which some fit a small disk. */
+    /** WAL files from the first commit on, of which some fit a small disk. */
     private static final WalStore.Limits SMALL_FILES = new WalStore.Limits(1, 256 << 10, 128 << 10, 160 << 10);
 
     private static final int EIO = 5;

@@ -20,7 +20,7 @@ import java.util.List;
 
 /**
  * A process that saves batch after batch and says on standard output which are durable: {@code saved n}. What batch n holds follows from n, so that
- * another process can tell what must be there. Arguments: its directory, the number of batches to save, after how many the store gets commit files. It goes on
+ * another process can tell what must be there. Arguments: its directory, the number of batches to save, after how many the store gets WAL files. It goes on
  * where the store ends.
  */
 final class SavingChild {
@@ -53,7 +53,7 @@ final class SavingChild {
         return start(prefix, directory, batches, WalStore.Limits.DEFAULT.directCommits());
     }
 
-    /** The same with commit files after so many commits. */
+    /** The same with WAL files after so many commits. */
     static Process start(List<String> prefix, Path directory, long batches, int directCommits) throws IOException {
         return start(
                 prefix,

@@ -17,14 +17,14 @@ final class SeriesChild {
     /** Compacts all the time, so that pages are freed and used again. */
     static final Compactor.Effort EFFORT = new Compactor.Effort(0, 20_000);
 
-    /** Commit files soon, so small that what is in them is taken in all the time. */
+    /** WAL files soon, so small that what is in them is taken in all the time. */
     static final WalStore.Limits LIMITS = new WalStore.Limits(6, 128 << 10, 96 << 10, 24 << 10);
 
     private static final int REOPENS_AFTER = 45;
 
     private SeriesChild() {}
 
-    /** @param arguments directory, series, last batch, after how many the store gets commit files */
+    /** @param arguments directory, series, last batch, after how many the store gets WAL files */
     public static void main(String[] arguments) throws LogDbException {
         Path directory = Path.of(arguments[0]);
         BatchSeries series = BatchSeries.parse(arguments[1]);

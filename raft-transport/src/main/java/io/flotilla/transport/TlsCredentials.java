@@ -119,7 +119,9 @@ public final class TlsCredentials {
             warnings.add(refused);
         }
         Instant now = time.instant();
-        loaded.expiries.stream().filter(expiry -> expiry.isNear(now)).forEach(expiry -> warnings.add(expiry.message(now)));
+        loaded.expiries.stream()
+                .filter(expiry -> expiry.isNear(now))
+                .forEach(expiry -> warnings.add(expiry.message(now)));
         return warnings;
     }
 

@@ -50,7 +50,7 @@ final class AckedIsCommitted implements Checker.OnAnswer, Checker.OnCommit {
     }
 
     @Override
-    public void onCommit(World world, GroupFacts group, ReplicaFacts teller, long index, long term, Chain source) {
+    public void onCommit(World world, GroupFacts group, ReplicaFacts reporter, long index, long term, Chain source) {
         for (long i = group.committed.last() + 1; i <= index; i++) {
             long command = source.command(i);
             if (command == 0) {

@@ -1,10 +1,10 @@
 package io.flotilla.sim.check;
 
-import static io.flotilla.sim.check.Tap.GROUP;
-import static io.flotilla.sim.check.Tap.breaks;
-import static io.flotilla.sim.check.Tap.commands;
-import static io.flotilla.sim.check.Tap.empty;
-import static io.flotilla.sim.check.Tap.hashOf;
+import static io.flotilla.sim.check.FactsDriver.GROUP;
+import static io.flotilla.sim.check.FactsDriver.breaks;
+import static io.flotilla.sim.check.FactsDriver.commands;
+import static io.flotilla.sim.check.FactsDriver.empty;
+import static io.flotilla.sim.check.FactsDriver.hashOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 /** {@link StateMachineSafety}: the commands that state machines apply, and their results. */
 class ApplyChecksTest {
     /** Committed: the bootstrap entry, an empty one, commands "a" at 3 and "b" at 4, an empty one, "c" at 6. Replica 3 has up to 4 durably. */
-    private static Tap committed() {
-        Tap tap = Tap.led();
+    private static FactsDriver committed() {
+        FactsDriver tap = FactsDriver.led();
         for (long replica = 1; replica <= 3; replica++) {
             tap.saves(replica, commands(3, 2, "a", "b"));
         }
@@ -26,7 +26,7 @@ class ApplyChecksTest {
 
     @Test
     void everyMachineAppliesEveryCommandInOrder() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         for (long replica = 1; replica <= 2; replica++) {
             tap.applies(replica, 3, "a");
             tap.applies(replica, 4, "b");
@@ -43,21 +43,21 @@ class ApplyChecksTest {
                 Invariant.STATE_MACHINE_SAFETY,
                 "replica 1 skips the command at 3",
                 () -> committed().applies(1, 4, "b"));
-        Tap tap = committed();
+        FactsDriver tap = committed();
         tap.applies(1, 3, "a");
         breaks(Invariant.STATE_MACHINE_SAFETY, "replica 1 skips the command at 4", () -> tap.applies(1, 6, "c"));
     }
 
     @Test
     void noCommandIsAppliedTwiceInALife() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         tap.applies(1, 3, "a");
         breaks(Invariant.STATE_MACHINE_SAFETY, "applies 3 after 3", () -> tap.applies(1, 3, "a"));
-        Tap back = committed();
+        FactsDriver back = committed();
         back.applies(1, 3, "a");
         back.applies(1, 4, "b");
         breaks(Invariant.STATE_MACHINE_SAFETY, "applies 3 after 4", () -> back.applies(1, 3, "a"));
-        Tap newLife = committed();
+        FactsDriver newLife = committed();
         newLife.applies(1, 3, "a");
         newLife.facts.onStart(newLife.hostOf(1), GROUP, 1);
         newLife.applies(1, 3, "a");
@@ -67,11 +67,11 @@ class ApplyChecksTest {
 
     @Test
     void aMachineThatOpensWithCommandsGoesOnBehindThem() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         tap.facts.onStart(tap.hostOf(1), GROUP, 1);
         tap.facts.onMachineOpen(GROUP, 1, 4);
         breaks(Invariant.STATE_MACHINE_SAFETY, "applies 4 after 4", () -> tap.applies(1, 4, "b"));
-        Tap legal = committed();
+        FactsDriver legal = committed();
         legal.facts.onStart(legal.hostOf(1), GROUP, 1);
         legal.facts.onMachineOpen(GROUP, 1, 4);
         legal.applies(1, 6, "c");
@@ -92,7 +92,7 @@ class ApplyChecksTest {
 
     @Test
     void whatIsAppliedIsDurableHere() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         tap.applies(3, 3, "a");
         tap.applies(3, 4, "b");
         breaks(Invariant.STATE_MACHINE_SAFETY, "applies 6, which is not durable here", () -> tap.applies(3, 6, "c"));
@@ -100,14 +100,14 @@ class ApplyChecksTest {
 
     @Test
     void onlyWhoLedKnowsACommitFirst() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(2, commands(3, 2, "a"));
         breaks(
                 Invariant.STATE_MACHINE_SAFETY,
                 "replica 2 applies 3, which no leader said is committed",
                 () -> tap.applies(2, 3, "a"));
-        Tap legal = Tap.led();
+        FactsDriver legal = FactsDriver.led();
         legal.saves(1, commands(3, 2, "a"));
         legal.saves(2, commands(3, 2, "a"));
         legal.applies(1, 3, "a");
@@ -117,20 +117,20 @@ class ApplyChecksTest {
 
     @Test
     void aLeaderAppliesNothingThatAQuorumDoesNotHave() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         breaks(Invariant.COMMIT_RULE, "which no quorum has durably", () -> tap.applies(1, 3, "a"));
     }
 
     @Test
     void machinesAreInTheSameStateAtTheSameIndex() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         tap.facts.onApply(GROUP, 1, 3, hashOf("a"), 50, 60);
         breaks(
                 Invariant.DETERMINISM,
                 "replica 2 has another state at 3",
                 () -> tap.facts.onApply(GROUP, 2, 3, hashOf("a"), 51, 60));
-        Tap unknown = committed();
+        FactsDriver unknown = committed();
         unknown.facts.onApply(GROUP, 1, 3, hashOf("a"), 0, 60);
         unknown.facts.onApply(GROUP, 2, 3, hashOf("a"), 50, 60);
         unknown.facts.onApply(GROUP, 3, 3, hashOf("a"), 0, 60);
@@ -139,7 +139,7 @@ class ApplyChecksTest {
 
     @Test
     void machinesGiveTheSameAnswers() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         tap.facts.onApply(GROUP, 1, 3, hashOf("a"), 50, 60);
         tap.facts.onApply(GROUP, 1, 4, hashOf("b"), 51, 61);
         tap.facts.onApply(GROUP, 2, 3, hashOf("a"), 50, 60);

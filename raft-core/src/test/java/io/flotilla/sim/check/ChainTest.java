@@ -1,8 +1,8 @@
 package io.flotilla.sim.check;
 
-import static io.flotilla.sim.check.Tap.commands;
-import static io.flotilla.sim.check.Tap.empty;
-import static io.flotilla.sim.check.Tap.hashOf;
+import static io.flotilla.sim.check.FactsDriver.commands;
+import static io.flotilla.sim.check.FactsDriver.empty;
+import static io.flotilla.sim.check.FactsDriver.hashOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;

@@ -57,7 +57,7 @@ public interface Checker {
     /** New entries are known to be committed. {@code source} has them; the oracle does not yet. */
     interface OnCommit extends Checker {
         /** @param term the term in which they are reported as committed */
-        void onCommit(World world, GroupFacts group, ReplicaFacts teller, long index, long term, Chain source);
+        void onCommit(World world, GroupFacts group, ReplicaFacts reporter, long index, long term, Chain source);
     }
 
     /** A state machine applied a command. */

@@ -13,7 +13,7 @@ import java.util.List;
  * Dispatches events to all checkers.
  *
  * <p>An {@link Invariant} either has a class here, or is checked where the fact is observed: in {@code SimStore},
- * {@code SimAgents} and {@code Clients}, or during recovery in {@code Liveness} and {@code AtRest}. {@link
+ * {@code SimAgents} and {@code Clients}, or during recovery in {@code Liveness} and {@code IdleCheck}. {@link
  * SessionModel} extends the checks to sessions.
  */
 public final class Checkers {
@@ -46,7 +46,7 @@ public final class Checkers {
                 new LeaderAppendOnly(),
                 new LogMatching(),
                 new OneChange(),
-                new NothingLeftOut(),
+                new SnapshotResetRule(),
                 new LeaderCompleteness(),
                 new Elected(),
                 new StateMachineSafety(),
@@ -56,9 +56,9 @@ public final class Checkers {
                 new Recovery(),
                 new Isolation(),
                 new Linearizable(),
-                new ShownStays(),
+                new MonotonicReads(),
                 new AckedIsCommitted(),
-                new Asked());
+                new CommandsWereProposed());
         onSend = those(all, Checker.OnSend.class).toArray(new Checker.OnSend[0]);
         onHardState = those(all, Checker.OnHardState.class).toArray(new Checker.OnHardState[0]);
         beforeAppend = those(all, Checker.BeforeAppend.class).toArray(new Checker.BeforeAppend[0]);
@@ -127,9 +127,9 @@ public final class Checkers {
         }
     }
 
-    void onCommit(GroupFacts group, ReplicaFacts teller, long index, long term, Chain source) {
+    void onCommit(GroupFacts group, ReplicaFacts reporter, long index, long term, Chain source) {
         for (Checker.OnCommit checker : onCommit) {
-            checker.onCommit(world, group, teller, index, term, source);
+            checker.onCommit(world, group, reporter, index, term, source);
         }
     }
 

@@ -11,21 +11,21 @@ final class CommitRule implements Checker.OnCommit {
     private static final long FOUNDING = 1;
 
     @Override
-    public void onCommit(World world, GroupFacts group, ReplicaFacts teller, long index, long term, Chain source) {
+    public void onCommit(World world, GroupFacts group, ReplicaFacts reporter, long index, long term, Chain source) {
         if (!group.isOnQuorum(source, index)) {
             throw world.violated(
                     Invariant.COMMIT_RULE,
-                    group + " replica " + teller.id + " commits " + index + " in term " + term + ", which "
+                    group + " replica " + reporter.id + " commits " + index + " in term " + term + ", which "
                             + group.holders(source, index) + " have durably; members are "
                             + group.members(source, index));
         }
         boolean alone = group.members(source, index).isAlone();
-        if (!alone && index > FOUNDING && index > teller.mayHaveCommitted && source.term(index) != term) {
+        if (!alone && index > FOUNDING && index > reporter.mayHaveCommitted && source.term(index) != term) {
             long covered = group.quorumIndexOf(term);
             if (covered < index) {
                 throw world.violated(
                         Invariant.COMMIT_RULE,
-                        group + " replica " + teller.id + " commits " + index + " of term " + source.term(index)
+                        group + " replica " + reporter.id + " commits " + index + " of term " + source.term(index)
                                 + " in term " + term + " by counting alone; of its term a quorum has up to " + covered);
             }
         }

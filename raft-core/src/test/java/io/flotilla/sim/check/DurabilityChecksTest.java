@@ -1,11 +1,11 @@
 package io.flotilla.sim.check;
 
-import static io.flotilla.sim.check.Tap.GROUP;
-import static io.flotilla.sim.check.Tap.UID;
-import static io.flotilla.sim.check.Tap.ack;
-import static io.flotilla.sim.check.Tap.breaks;
-import static io.flotilla.sim.check.Tap.commands;
-import static io.flotilla.sim.check.Tap.vote;
+import static io.flotilla.sim.check.FactsDriver.GROUP;
+import static io.flotilla.sim.check.FactsDriver.UID;
+import static io.flotilla.sim.check.FactsDriver.ack;
+import static io.flotilla.sim.check.FactsDriver.breaks;
+import static io.flotilla.sim.check.FactsDriver.commands;
+import static io.flotilla.sim.check.FactsDriver.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.HardState;
@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 class DurabilityChecksTest {
     @Test
     void aRequestForVotesWaitsForTheOwnVote() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.saves(1, 2, 0);
         breaks(
                 Invariant.PERSIST_BEFORE_PROMISE,
                 "tells its vote for 1 in term 2; on disk: 0 in 2",
                 () -> tap.stands(1, 2));
-        Tap legal = Tap.founded(3);
+        FactsDriver legal = FactsDriver.founded(3);
         legal.saves(1, 2, 1);
         legal.stands(1, 2);
         assertThat(legal.group.replica(1).stoodTerm).isEqualTo(2);
@@ -34,7 +34,7 @@ class DurabilityChecksTest {
 
     @Test
     void aGrantedVoteWaitsForTheDiskARefusalDoesNot() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.saves(2, 2, 0);
         tap.says(vote(2, 1, 2, false));
         breaks(
@@ -45,7 +45,7 @@ class DurabilityChecksTest {
 
     @Test
     void aVoteThatTheDiskNoLongerHasIsNotTold() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.saves(2, 2, 1);
         tap.saves(2, 3, 1);
         tap.says(vote(2, 1, 3, true));
@@ -57,7 +57,7 @@ class DurabilityChecksTest {
 
     @Test
     void anAcknowledgementCoversWhatIsOnDiskAndNoMore() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a", "b"));
         tap.saves(2, commands(3, 2, "a"));
         tap.says(ack(2, 1, 2, 2));
@@ -70,7 +70,7 @@ class DurabilityChecksTest {
 
     @Test
     void whatIsAcknowledgedIsTheLeadersLog() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(2, commands(3, 1, "old"));
         tap.saves(1, commands(3, 2, "new", "newer"));
         breaks(
@@ -82,7 +82,7 @@ class DurabilityChecksTest {
     /** Thesis §10.2.1: a leader sends what is not on its own disk yet. */
     @Test
     void aFollowerMayHaveMoreOnDiskThanItsLeader() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(2, commands(3, 2, "a"));
         tap.saves(3, commands(3, 2, "a"));
         tap.says(ack(2, 1, 2, 3));
@@ -92,7 +92,7 @@ class DurabilityChecksTest {
     /** Until its own write in this term is done, a new leader's disk may still hold what it has overwritten in memory. */
     @Test
     void aLeadersDiskIsNoWitnessBeforeItHasTheTerm() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "lost"));
         tap.elects(2, 3);
         tap.elects(1, 4);
@@ -103,7 +103,7 @@ class DurabilityChecksTest {
 
     @Test
     void anAcknowledgementToWhoLeadsNoMoreIsComparedWithNothing() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(2, commands(3, 2, "a"));
         tap.elects(3, 3);
@@ -111,7 +111,7 @@ class DurabilityChecksTest {
         assertThat(tap.group.replica(1).durableTerm()).isEqualTo(3);
     }
 
-    private static void opens(Tap tap, HardState state, TermRuns terms) {
+    private static void opens(FactsDriver tap, HardState state, TermRuns terms) {
         RecoveredLog log = new RecoveredLog(new ReplicaKey(GROUP, 1), UID, state, terms, 1);
         tap.facts.onOpen(hostOf(tap, 1), List.of(log));
     }
@@ -127,38 +127,38 @@ class DurabilityChecksTest {
 
     @Test
     void aStoreFindsWhatWasDurable() {
-        opens(Tap.led(), new HardState(2, 1, 0), terms(2, 2));
-        opens(Tap.led(), new HardState(2, 1, 1), terms(2, 2)); // the commit index is a hint
-        breaks(Invariant.RECOVERY, "finds", () -> opens(Tap.led(), new HardState(1, 1, 0), terms(2, 2)));
-        breaks(Invariant.RECOVERY, "finds", () -> opens(Tap.led(), new HardState(2, 0, 0), terms(2, 2)));
-        breaks(Invariant.RECOVERY, "finds", () -> opens(Tap.led(), new HardState(2, 1, 0), terms(1, 1)));
-        breaks(Invariant.RECOVERY, "finds", () -> opens(Tap.led(), new HardState(2, 1, 0), terms(3, 2)));
-        breaks(Invariant.RECOVERY, "finds", () -> opens(Tap.led(), new HardState(2, 1, 0), terms(2, 1)));
+        opens(FactsDriver.led(), new HardState(2, 1, 0), terms(2, 2));
+        opens(FactsDriver.led(), new HardState(2, 1, 1), terms(2, 2)); // the commit index is a hint
+        breaks(Invariant.RECOVERY, "finds", () -> opens(FactsDriver.led(), new HardState(1, 1, 0), terms(2, 2)));
+        breaks(Invariant.RECOVERY, "finds", () -> opens(FactsDriver.led(), new HardState(2, 0, 0), terms(2, 2)));
+        breaks(Invariant.RECOVERY, "finds", () -> opens(FactsDriver.led(), new HardState(2, 1, 0), terms(1, 1)));
+        breaks(Invariant.RECOVERY, "finds", () -> opens(FactsDriver.led(), new HardState(2, 1, 0), terms(3, 2)));
+        breaks(Invariant.RECOVERY, "finds", () -> opens(FactsDriver.led(), new HardState(2, 1, 0), terms(2, 1)));
     }
 
     @Test
     void aStoreFindsEveryReplicaThatItHad() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         breaks(
                 Invariant.RECOVERY,
                 "replica 1 is not on its disk any more",
                 () -> tap.facts.onOpen(hostOf(tap, 1), List.of()));
-        Tap fresh = new Tap();
+        FactsDriver fresh = new FactsDriver();
         fresh.facts.onOpen(hostOf(fresh, 1), List.of());
-        fresh.saves(2, 1, 0, Tap.founding());
+        fresh.saves(2, 1, 0, FactsDriver.founding());
         fresh.facts.onOpen(hostOf(fresh, 1), List.of());
         fresh.facts.onWipe(GROUP, 2);
         fresh.facts.onOpen(hostOf(fresh, 2), List.of());
         assertThat(fresh.group.replica(2).durableTerm()).isEqualTo(1);
     }
 
-    private static SimHost hostOf(Tap tap, long replica) {
+    private static SimHost hostOf(FactsDriver tap, long replica) {
         return tap.world.hosts().get(tap.group.replica(replica).host);
     }
 
     @Test
     void aWipedDiskNeedNotHaveWhatItHad() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         assertThat(tap.group.replica(1).isLost()).isFalse();
         tap.facts.onWipe(GROUP, 1);
         opens(tap, HardState.EMPTY, new TermRuns(0, 0));
@@ -168,7 +168,7 @@ class DurabilityChecksTest {
 
     @Test
     void aMachineOpensWithWhatIsCommitted() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.commits(1, 2, 2);
         tap.facts.onMachineOpen(GROUP, 1, 2);
         assertThat(tap.group.replica(1).applied()).isEqualTo(2);

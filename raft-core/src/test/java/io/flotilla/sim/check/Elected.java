@@ -9,11 +9,11 @@ import io.flotilla.sim.World;
 final class Elected implements Checker.OnLeader {
     @Override
     public void onLeader(World world, GroupFacts group, ReplicaFacts replica, long term) {
-        long stoodWith = replica.disk.last();
-        while (stoodWith > 0 && replica.disk.term(stoodWith) >= term) {
-            stoodWith--;
+        long lastIndexAtCampaign = replica.disk.last();
+        while (lastIndexAtCampaign > 0 && replica.disk.term(lastIndexAtCampaign) >= term) {
+            lastIndexAtCampaign--;
         }
-        Members members = group.members(replica.disk, stoodWith);
+        Members members = group.members(replica.disk, lastIndexAtCampaign);
         boolean elected = members.agree(voter -> {
             ReplicaFacts found = group.find(voter);
             return found != null && found.votes.get(term) == replica.id;

@@ -1,12 +1,12 @@
 package io.flotilla.sim.check;
 
-import static io.flotilla.sim.check.Tap.GROUP;
-import static io.flotilla.sim.check.Tap.UID;
-import static io.flotilla.sim.check.Tap.breaks;
-import static io.flotilla.sim.check.Tap.commands;
-import static io.flotilla.sim.check.Tap.empty;
-import static io.flotilla.sim.check.Tap.heartbeat;
-import static io.flotilla.sim.check.Tap.vote;
+import static io.flotilla.sim.check.FactsDriver.GROUP;
+import static io.flotilla.sim.check.FactsDriver.UID;
+import static io.flotilla.sim.check.FactsDriver.breaks;
+import static io.flotilla.sim.check.FactsDriver.commands;
+import static io.flotilla.sim.check.FactsDriver.empty;
+import static io.flotilla.sim.check.FactsDriver.heartbeat;
+import static io.flotilla.sim.check.FactsDriver.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.Message;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** {@link OneLeaderPerTerm}, {@link OneVotePerTerm}, {@link TermsNeverFall} and {@link LeaderCompleteness}: violations and near misses. */
 class ElectionChecksTest {
     private static Message.PreVoteResponse preVote(long voter, long term, boolean granted) {
-        return new Message.PreVoteResponse(GROUP, UID, voter, Tap.other(voter), term, granted);
+        return new Message.PreVoteResponse(GROUP, UID, voter, FactsDriver.other(voter), term, granted);
     }
 
     @Test
@@ -28,14 +28,14 @@ class ElectionChecksTest {
                 new Message.MatchedByAll(GROUP, UID, 2, 1, 2, 1),
                 new Message.TimeoutNow(GROUP, UID, 2, 1, 2));
         for (Message message : leadersWords) {
-            Tap tap = Tap.led();
+            FactsDriver tap = FactsDriver.led();
             breaks(Invariant.ELECTION_SAFETY, "term 2 is led by 1 and by 2", () -> tap.says(message));
         }
     }
 
     @Test
     void theSameLeaderSpeaksOnAndLeadsLaterTermsWithOthersInBetween() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.says(heartbeat(1, 2, 0));
         tap.elects(2, 3);
         tap.elects(1, 4);
@@ -49,9 +49,9 @@ class ElectionChecksTest {
 
     @Test
     void answersMakeNobodyALeader() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.says(new Message.HeartbeatResponse(GROUP, UID, 2, 1, 2, 0));
-        tap.says(Tap.ack(2, 1, 2, 2));
+        tap.says(FactsDriver.ack(2, 1, 2, 2));
         tap.says(new Message.ReadIndexResponse(GROUP, UID, 2, 1, 2, 9, 0));
         assertThat(tap.group.replica(2).ledTerm).isZero();
         assertThat(tap.group.replica(1).ledTerm).isEqualTo(2);
@@ -59,14 +59,14 @@ class ElectionChecksTest {
 
     @Test
     void aVoteIsForOneCandidateSaidOrSaved() {
-        Tap said = Tap.founded(3);
+        FactsDriver said = FactsDriver.founded(3);
         said.saves(3, 2, 1);
         said.says(vote(3, 1, 2, true));
         said.says(vote(3, 1, 2, true));
         said.says(vote(3, 2, 2, false));
         breaks(Invariant.ONE_VOTE, "replica 3 votes for 1 and 2 in 2", () -> said.says(vote(3, 2, 2, true)));
 
-        Tap saved = Tap.founded(3);
+        FactsDriver saved = FactsDriver.founded(3);
         saved.saves(3, 2, 1);
         saved.saves(3, 3, 2);
         saved.saves(3, 3, 2);
@@ -75,22 +75,22 @@ class ElectionChecksTest {
 
     @Test
     void whoStandsHasVotedForItself() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.saves(1, 2, 1);
         tap.stands(1, 2);
         breaks(Invariant.ONE_VOTE, "replica 1 votes for 1 and 2 in 2", () -> tap.says(vote(1, 2, 2, true)));
-        Tap other = Tap.founded(3);
+        FactsDriver other = FactsDriver.founded(3);
         other.saves(1, 2, 3);
         breaks(Invariant.ONE_VOTE, "replica 1 votes for 3 and 1 in 2", () -> other.stands(1, 2));
     }
 
     @Test
     void aSavedVoteIsNotTakenBackInItsTerm() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.saves(3, 2, 0);
         tap.saves(3, 2, 1);
         breaks(Invariant.ONE_VOTE, "had vote 1, saves 0 in the same term 2", () -> tap.saves(3, 2, 0));
-        Tap later = Tap.founded(3);
+        FactsDriver later = FactsDriver.founded(3);
         later.saves(3, 2, 1);
         later.saves(3, 3, 0);
         assertThat(later.group.replica(3).durableTerm()).isEqualTo(3);
@@ -98,7 +98,7 @@ class ElectionChecksTest {
 
     @Test
     void aSavedTermNeverFalls() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.saves(3, 3, 0);
         tap.saves(3, 3, 0);
         breaks(Invariant.TERMS_NEVER_FALL, "had term 3, saves 2", () -> tap.saves(3, 2, 0));
@@ -106,7 +106,7 @@ class ElectionChecksTest {
 
     @Test
     void nobodySaysATermThatIsNotOnItsDisk() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.saves(2, 5, 0);
         tap.says(preVote(2, 5, false));
         tap.says(new Message.HeartbeatResponse(GROUP, UID, 2, 1, 4, 0));
@@ -118,7 +118,7 @@ class ElectionChecksTest {
 
     @Test
     void aPreVoteAndItsGrantNameTheTermThatWouldBeARefusalDoesNot() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.says(new Message.PreVote(GROUP, UID, 1, 2, 2, 1, 1));
         tap.says(preVote(2, 2, true));
         tap.says(preVote(2, 1, false));
@@ -127,7 +127,7 @@ class ElectionChecksTest {
 
     @Test
     void aLeaderHasWhatWasCommittedBeforeItsTerm() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.commits(1, 2, 2);
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(2, commands(3, 2, "a"));
@@ -142,7 +142,7 @@ class ElectionChecksTest {
 
     @Test
     void aLeaderWithExactlyWhatWasCommittedIsRight() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.commits(1, 2, 2);
         tap.saves(1, commands(3, 2, "a")); // committed by nobody
         tap.elects(3, 3);
@@ -151,7 +151,7 @@ class ElectionChecksTest {
 
     @Test
     void aLeaderWithAnotherHistoryIsNoticedThoughItsLogIsAsLong() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(2, commands(3, 2, "a"));
         tap.commits(1, 2, 3);
@@ -166,7 +166,7 @@ class ElectionChecksTest {
     /** A leader that was paused may learn of its election after its successor has committed. */
     @Test
     void whatWasCommittedInLaterTermsIsNotAskedFor() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.saves(1, 2, 1);
         tap.saves(3, 2, 1);
         tap.stands(1, 2);

@@ -174,7 +174,7 @@ public final class Facts {
             throw world.violated(
                     Invariant.GONE_FOR_GOOD, group + " replica " + replica.id + " takes part although it was removed");
         }
-        replica.spoke = true;
+        replica.hasSent = true;
         long commit = 0;
         switch (message.kind()) {
             case REPLICATE -> commit = message.third();
@@ -202,21 +202,21 @@ public final class Facts {
     }
 
     /** Extends the oracle, because a replica is the first to report {@code index} as committed. */
-    private void advance(GroupFacts group, ReplicaFacts teller, long index, long term) {
+    private void advance(GroupFacts group, ReplicaFacts reporter, long index, long term) {
         Chain source = source(group, index);
         if (source == null) {
             throw world.violated(
                     Invariant.COMMIT_RULE,
-                    group + " replica " + teller.id + " commits " + index + ", which no quorum has durably");
+                    group + " replica " + reporter.id + " commits " + index + ", which no quorum has durably");
         }
         if (group.committed.last() > 0 && !source.agrees(group.committed, group.committed.last())) {
             throw world.violated(
-                    Invariant.COMMIT_RULE, group + " replica " + teller.id + " commits another history at " + index);
+                    Invariant.COMMIT_RULE, group + " replica " + reporter.id + " commits another history at " + index);
         }
         for (long i = group.committed.last() + 1; i <= index; i++) {
             source.resolveSession(i, group.sessions, this::count);
         }
-        world.checkers().onCommit(group, teller, index, term, source);
+        world.checkers().onCommit(group, reporter, index, term, source);
         for (long i = group.committed.last() + 1; i <= index; i++) {
             group.committedIn((int) i, term);
             if (source.command(i) != 0) {
@@ -413,10 +413,10 @@ public final class Facts {
      */
     public void onWipe(long groupId, long replicaId) {
         ReplicaFacts replica = group(groupId).replica(replicaId);
-        boolean beginsAnew = world.shape().is(Setting.FOUNDING) && !replica.spoke;
-        replica.lost |= !beginsAnew;
+        boolean mayRestart = world.shape().is(Setting.FOUNDING) && !replica.hasSent;
+        replica.lost |= !mayRestart;
         replica.gone |= world.shape().changesMembers();
-        if (beginsAnew) {
+        if (mayRestart) {
             replica.disk.clear();
             replica.durableTerm = 0;
             replica.durableVote = 0;

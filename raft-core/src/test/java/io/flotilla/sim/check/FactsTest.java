@@ -1,10 +1,10 @@
 package io.flotilla.sim.check;
 
-import static io.flotilla.sim.check.Tap.GROUP;
-import static io.flotilla.sim.check.Tap.UID;
-import static io.flotilla.sim.check.Tap.breaks;
-import static io.flotilla.sim.check.Tap.commands;
-import static io.flotilla.sim.check.Tap.hashOf;
+import static io.flotilla.sim.check.FactsDriver.GROUP;
+import static io.flotilla.sim.check.FactsDriver.UID;
+import static io.flotilla.sim.check.FactsDriver.breaks;
+import static io.flotilla.sim.check.FactsDriver.commands;
+import static io.flotilla.sim.check.FactsDriver.hashOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.codec.FrameType;
@@ -21,21 +21,21 @@ import org.junit.jupiter.api.Test;
 class FactsTest {
     private static final int MANY = 300;
 
-    private static void hears(Tap tap, FrameType type) {
+    private static void hears(FactsDriver tap, FrameType type) {
         byte[] frame = TestFrames.frame(type, new byte[] {1, 2, 3, 4, 5});
         tap.facts.onFrame(tap.world.hosts().get(0), 1, new UnsafeBuffer(frame), frame.length);
     }
 
     @Test
     void frameOfNonsenseIsNoticedWhereMessagesAreExpected() {
-        breaks(Invariant.WELL_FORMED, "sends a bad frame", () -> hears(Tap.led(), FrameType.MESSAGES));
-        breaks(Invariant.WELL_FORMED, "sends a bad frame", () -> hears(Tap.led(), FrameType.CONTROL));
-        breaks(Invariant.WELL_FORMED, "sends a bad frame", () -> hears(Tap.led(), FrameType.REQUEST));
+        breaks(Invariant.WELL_FORMED, "sends a bad frame", () -> hears(FactsDriver.led(), FrameType.MESSAGES));
+        breaks(Invariant.WELL_FORMED, "sends a bad frame", () -> hears(FactsDriver.led(), FrameType.CONTROL));
+        breaks(Invariant.WELL_FORMED, "sends a bad frame", () -> hears(FactsDriver.led(), FrameType.REQUEST));
     }
 
     @Test
     void whatHostsSayToOneAnotherIsOfNoGroup() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         for (FrameType type : FrameType.values()) {
             if (type != FrameType.MESSAGES && type != FrameType.CONTROL && type != FrameType.REQUEST) {
                 hears(tap, type);
@@ -46,7 +46,7 @@ class FactsTest {
 
     @Test
     void aReplicateWithEntriesIsHeardToo() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.says(new Message.Replicate(GROUP, UID, 1, 2, 2, 2, 2, 2, List.of(commands(3, 2, "a"))));
         assertThat(tap.group.committed().last()).isEqualTo(2);
@@ -72,7 +72,7 @@ class FactsTest {
 
     @Test
     void longLogsAreKeptWithTheirStatesAndAnswers() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         for (int index = 3; index <= MANY; index++) {
             for (long replica = 1; replica <= 3; replica++) {
                 tap.saves(replica, commands(index, 2, "command " + index));
@@ -98,7 +98,7 @@ class FactsTest {
 
     @Test
     void noMachineIsClosedWhileItChanges() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.facts.onMachineClosing(GROUP, 1, false);
         breaks(
                 Invariant.BOUNDED,
@@ -108,7 +108,7 @@ class FactsTest {
 
     @Test
     void aFarIndexFitsAtOnce() {
-        Tap tap = new Tap();
+        FactsDriver tap = new FactsDriver();
         assertThat(tap.group.stateAt(MANY, 5)).isEqualTo(5);
         assertThat(tap.group.stateAt(MANY, 6)).isEqualTo(5);
         assertThat(tap.group.answerAt(MANY, 7)).isEqualTo(7);

@@ -177,11 +177,11 @@ public final class GroupFacts {
         };
         for (ReplicaFacts replica : replicas) {
             Members members = members(replica.disk, replica.disk.last());
-            if (replica.isThere() && members.index() > committed.last() && !members.agreeNowAndThen(able)) {
+            if (replica.isThere() && members.index() > committed.last() && !members.agreeNowAndAfterChange(able)) {
                 return false;
             }
         }
-        return members().agreeNowAndThen(able) && keepsPayloads(those);
+        return members().agreeNowAndAfterChange(able) && keepsPayloads(those);
     }
 
     /**

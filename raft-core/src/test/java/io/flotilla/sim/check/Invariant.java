@@ -9,11 +9,11 @@ public enum Invariant {
     /** Thesis Figure 3.2. */
     ELECTION_SAFETY("a term has one leader"),
     /** Thesis §3.4, §4.3. */
-    ELECTED("who leads has the votes of a majority of the members"),
-    ONE_VOTE("a replica votes for one candidate a term, whatever happens to it"),
-    TERMS_NEVER_FALL("a durable term never falls, and nobody tells one that is not durable"),
+    ELECTED("a leader has the votes of a majority of the members"),
+    ONE_VOTE("a replica votes for at most one candidate per term, even across restarts"),
+    TERMS_NEVER_FALL("a durable term never decreases, and a term is durable before it is sent"),
     /** Thesis §3.8. */
-    PERSIST_BEFORE_PROMISE("what a vote or an acknowledgement promises is on disk before it leaves"),
+    PERSIST_BEFORE_PROMISE("a vote or an acknowledgement is persisted before it is sent"),
 
     // logs
     /** Thesis Figure 3.2. */
@@ -23,12 +23,12 @@ public enum Invariant {
     /** Thesis Figure 3.2. */
     LEADER_COMPLETENESS("a new leader has every entry that is committed"),
     /** Thesis §3.6.2. */
-    COMMIT_RULE("committed is what a quorum has durably, up to an entry of the leader's own term"),
+    COMMIT_RULE("an entry commits only when a quorum has stored it and an entry of the leader's term"),
     COMMITTED_STAYS("a committed entry stays as it is, on the disks of a quorum"),
     /** Ongaro 2014, Figure 5.3. */
-    NOTHING_LEFT_OUT("a log begins anew behind what is committed, and only if it had less"),
+    NOTHING_LEFT_OUT("a snapshot resets a log only to a committed entry that the log lacks"),
     NO_HOLES("a log has every index between its first and its last"),
-    LOCAL_ORDER("a replica applies no more than is committed, and neither index falls"),
+    LOCAL_ORDER("a replica applies no more than is committed, and neither index decreases"),
 
     // membership
     /** Thesis §4.3. */
@@ -37,25 +37,25 @@ public enum Invariant {
 
     // state machines
     /** Thesis Figure 3.2. */
-    STATE_MACHINE_SAFETY("every machine applies the committed commands, in order and once"),
+    STATE_MACHINE_SAFETY("every state machine applies the committed commands, in order and once"),
     DETERMINISM("the same commands make the same state and the same answers"),
 
     // clients
     LINEARIZABLE("every operation takes effect at one moment between its call and its answer"),
-    FRESH_READS("a read sees all that was committed or shown before it was asked"),
-    APPLIED_ONCE("a command that was asked for once is committed once"),
-    ACKNOWLEDGED_STAYS("what was acknowledged is committed"),
-    NO_PHANTOMS("what was refused, or never asked for, is not committed"),
-    CALLS_END("every call ends once, in time, with what belongs to it"),
+    FRESH_READS("a read sees everything that was committed or read before it began"),
+    APPLIED_ONCE("a command that was proposed once is committed at most once"),
+    ACKNOWLEDGED_STAYS("an acknowledged command is committed"),
+    NO_PHANTOMS("a command that was rejected or never proposed is not committed"),
+    CALLS_END("every call completes once, in time, with its own result"),
 
     // hosts
-    LIVENESS("hosts that reach each other serve their groups, and soon"),
-    NO_VAIN_WORK("nobody stands, leads or works where nothing can come of it"),
-    BOUNDED("what a host holds has a limit, and is given back when it is done"),
-    RECOVERY("a crash takes nothing that was durable, and adds nothing"),
-    LOUD_DAMAGE("what is damaged, lost or failed is not used as if it were whole"),
+    LIVENESS("connected hosts serve their groups within a bounded time"),
+    NO_VAIN_WORK("there are no needless elections, no leaders that cannot work, and no idle work"),
+    BOUNDED("a host's resources are bounded, and are released after use"),
+    RECOVERY("a restart recovers exactly the durable state"),
+    LOUD_DAMAGE("damaged, lost or failed state is never used as if it were intact"),
     ISOLATION("nothing meant for one group, replica or incarnation reaches another"),
-    WELL_FORMED("hosts send what can be decoded, and take no call that makes no sense"),
+    WELL_FORMED("hosts send only valid frames, and reject invalid calls"),
     STAYS_UP("no thread, replica or host fails without a cause"),
 
     // optional features

@@ -1,6 +1,6 @@
 package io.flotilla.sim.check;
 
-import static io.flotilla.sim.check.Tap.breaks;
+import static io.flotilla.sim.check.FactsDriver.breaks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.GroupInfo;
@@ -20,7 +20,7 @@ class LocalOrderTest {
     private static final Membership VOTERS = Membership.ofVoters(new TreeMap<>(Map.of(1L, "h3")));
     private static final LeaderInfo NOBODY = new LeaderInfo(1, 0, "", 1);
 
-    private final Tap tap = Tap.led();
+    private final FactsDriver tap = FactsDriver.led();
     private final ReplicaFacts replica = tap.group.replica(1);
 
     private static GroupInfo info(long first, long applied, long commit, long last, String status) {

@@ -1,8 +1,8 @@
 package io.flotilla.sim.check;
 
-import static io.flotilla.sim.check.Tap.breaks;
-import static io.flotilla.sim.check.Tap.commands;
-import static io.flotilla.sim.check.Tap.empty;
+import static io.flotilla.sim.check.FactsDriver.breaks;
+import static io.flotilla.sim.check.FactsDriver.commands;
+import static io.flotilla.sim.check.FactsDriver.empty;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class LogChecksTest {
     @Test
     void aLeaderDoesNotOverwriteItsOwnLog() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(1, commands(4, 2, "b"));
         breaks(Invariant.LEADER_APPEND_ONLY, "leads term 2, has up to 4", () -> tap.saves(1, commands(4, 2, "b")));
@@ -19,7 +19,7 @@ class LogChecksTest {
 
     @Test
     void whoLeadsNoMoreMayOverwriteAndSoMayFollowers() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(3, commands(3, 2, "a"));
         tap.elects(2, 3);
@@ -30,31 +30,31 @@ class LogChecksTest {
 
     @Test
     void theSameIndexAndTermIsTheSameEntry() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a", "b"));
         tap.saves(2, commands(3, 2, "a"));
         breaks(
                 Invariant.LOG_MATCHING,
                 "another history, at index 3 of term 2",
                 () -> tap.saves(3, commands(3, 2, "x", "b")));
-        Tap last = Tap.led();
+        FactsDriver last = FactsDriver.led();
         last.saves(1, commands(3, 2, "a", "b"));
         breaks(Invariant.LOG_MATCHING, "at index 4 of term 2", () -> last.saves(3, commands(3, 2, "a", "x")));
-        Tap kind = Tap.led();
+        FactsDriver kind = FactsDriver.led();
         kind.saves(1, empty(3, 2));
         breaks(Invariant.LOG_MATCHING, "at index 3 of term 2", () -> kind.saves(3, commands(3, 2, "")));
     }
 
     @Test
     void theSameIndexAndTermHasTheSameHistory() {
-        Tap tap = Tap.founded(3);
+        FactsDriver tap = FactsDriver.founded(3);
         tap.saves(1, empty(2, 2), commands(3, 3, "a"));
         breaks(Invariant.LOG_MATCHING, "at index 3 of term 3", () -> tap.saves(2, empty(2, 1), commands(3, 3, "a")));
     }
 
     @Test
     void anotherTermAtTheSameIndexIsAnotherEntry() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(2, commands(3, 1, "b"));
         tap.saves(2, commands(3, 2, "a"));
@@ -65,13 +65,13 @@ class LogChecksTest {
 
     @Test
     void aLogHasNoHole() {
-        Tap tap = Tap.led();
+        FactsDriver tap = FactsDriver.led();
         breaks(Invariant.NO_HOLES, "after 2", () -> tap.saves(2, commands(4, 2, "b")));
     }
 
     /** Up to 3 is committed; replica 2 has one entry more, replica 3 has only up to 2. */
-    private static Tap committed() {
-        Tap tap = Tap.led();
+    private static FactsDriver committed() {
+        FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(2, commands(3, 2, "a"), commands(4, 2, "b"));
         tap.commits(1, 2, 3);
@@ -80,14 +80,14 @@ class LogChecksTest {
 
     @Test
     void whatIsCommittedIsNotOverwritten() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         breaks(Invariant.COMMITTED_STAYS, "no longer as committed up to 3", () -> tap.saves(2, empty(3, 3)));
-        Tap earlier = committed();
+        FactsDriver earlier = committed();
         breaks(
                 Invariant.COMMITTED_STAYS,
                 "no longer as committed up to 3",
                 () -> earlier.saves(2, empty(2, 3), empty(3, 3)));
-        Tap kept = committed();
+        FactsDriver kept = committed();
         breaks(
                 Invariant.COMMITTED_STAYS,
                 "no longer as committed up to 3",
@@ -100,12 +100,12 @@ class LogChecksTest {
      */
     @Test
     void whatIsCommittedElsewhereMayBeReplacedWhereNobodyKnewAndAQuorumKeepsIt() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         tap.saves(3, commands(3, 2, "a"));
         tap.saves(3, empty(3, 3));
         assertThat(tap.disk(3).term(3)).isEqualTo(3);
         breaks(Invariant.COMMITTED_STAYS, "no longer as committed up to 3", () -> tap.saves(2, empty(3, 3)));
-        Tap applied = committed();
+        FactsDriver applied = committed();
         applied.saves(3, commands(3, 2, "a"));
         applied.applies(3, 3, "a");
         breaks(Invariant.COMMITTED_STAYS, "no longer as committed up to 3", () -> applied.saves(3, empty(3, 3)));
@@ -113,7 +113,7 @@ class LogChecksTest {
 
     @Test
     void whatIsCommittedIsNotCutOff() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         breaks(
                 Invariant.COMMITTED_STAYS,
                 "has a log up to 2 that is no longer as committed up to 3",
@@ -122,7 +122,7 @@ class LogChecksTest {
 
     @Test
     void whatIsCommittedMayBeWrittenAgainAndTheRestOverwritten() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         tap.saves(2, empty(2, 2), commands(3, 2, "a"));
         tap.saves(2, empty(4, 3));
         tap.saves(2, empty(4, 4), empty(5, 4));
@@ -132,7 +132,7 @@ class LogChecksTest {
 
     @Test
     void whereItIsNotDurableYetAnythingMayStandAtACommittedIndex() {
-        Tap tap = committed();
+        FactsDriver tap = committed();
         tap.saves(3, commands(3, 1, "b"));
         tap.saves(3, empty(3, 3));
         assertThat(tap.disk(3).agrees(tap.group.committed, 2)).isTrue();

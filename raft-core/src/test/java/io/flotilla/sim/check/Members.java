@@ -56,7 +56,7 @@ public final class Members {
     }
 
     /** As {@link #agree}, both now and after the change in progress. */
-    boolean agreeNowAndThen(LongPredicate those) {
+    boolean agreeNowAndAfterChange(LongPredicate those) {
         TreeSet<Long> targets = new TreeSet<>();
         for (Map.Entry<Long, Member> member : membership.members().entrySet()) {
             if (member.getValue().target() == MemberRole.VOTER

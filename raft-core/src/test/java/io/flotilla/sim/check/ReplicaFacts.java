@@ -32,7 +32,7 @@ public final class ReplicaFacts {
     long seenCommit;
     long seenApplied;
     /** Whether it has sent a message, on which others may rely. */
-    boolean spoke;
+    boolean hasSent;
     /** Whether its disk was wiped, so that it must stay inactive. The other fields keep the state from before. */
     boolean lost;
     /**

@@ -56,7 +56,7 @@ final class WitnessRules
     }
 
     @Override
-    public void onCommit(World world, GroupFacts group, ReplicaFacts teller, long index, long term, Chain source) {
+    public void onCommit(World world, GroupFacts group, ReplicaFacts reporter, long index, long term, Chain source) {
         if (!group.members(source, index)
                 .stayingAgree(id -> group.has(id, source, index) && !group.replica(id).witness)) {
             world.facts().count(Coverage.WITNESS_COMMIT);

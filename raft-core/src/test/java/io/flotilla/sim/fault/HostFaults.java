@@ -10,7 +10,7 @@ import io.flotilla.testkit.InMemoryDisk.FailedSave;
 /** Faults of one host: its threads, clock, links, disks and state machines. */
 final class HostFaults {
     /** Pauses a process. Clocks keep running. */
-    static final Row PAUSE = Row.host(
+    static final SimpleFault PAUSE = SimpleFault.host(
             "pause",
             (world, host, own) -> {
                 host.pause(own[0] * Faults.MS);
@@ -19,7 +19,7 @@ final class HostFaults {
             Parameter.ms(1, 3000));
 
     /** Starves a host's threads of CPU for a while. */
-    static final Row SLOW = Row.host(
+    static final SimpleFault SLOW = SimpleFault.host(
             "slow",
             (world, host, own) -> {
                 host.slow(own[0], own[1] * Faults.MS);
@@ -29,7 +29,7 @@ final class HostFaults {
             Parameter.ms(10, 2000));
 
     /** Sets a host's clock drift to {@code ppm} minus 50,000 parts per million. */
-    static final Row CLOCK_RATE = Row.host(
+    static final SimpleFault CLOCK_RATE = SimpleFault.host(
             "clock-rate",
             (world, host, own) -> {
                 host.setClockRate(own[0] - 50_000);
@@ -38,17 +38,17 @@ final class HostFaults {
             new Parameter("ppm", 0, 100_000));
 
     /** Isolates one host. */
-    static final Row ISOLATE = Row.host(
+    static final SimpleFault ISOLATE = SimpleFault.host(
                     "isolate",
                     (world, host, own) -> {
                         world.network().split(1L << host.index(), world.nowNs() + own[0] * Faults.MS);
                         return true;
                     },
                     Parameter.ms(10, 3000))
-            .in(Row::hasOthers);
+            .in(SimpleFault::hasOthers);
 
     /** Cuts a host's outbound links. */
-    static final Row MUTE = Row.host(
+    static final SimpleFault MUTE = SimpleFault.host(
                     "mute",
                     (world, host, own) -> {
                         for (SimHost to : world.hosts()) {
@@ -57,10 +57,10 @@ final class HostFaults {
                         return true;
                     },
                     Parameter.ms(10, 3000))
-            .in(Row::hasOthers);
+            .in(SimpleFault::hasOthers);
 
     /** Cuts a host's inbound links. */
-    static final Row DEAF = Row.host(
+    static final SimpleFault DEAF = SimpleFault.host(
                     "deaf",
                     (world, host, own) -> {
                         for (SimHost from : world.hosts()) {
@@ -69,10 +69,10 @@ final class HostFaults {
                         return true;
                     },
                     Parameter.ms(10, 3000))
-            .in(Row::hasOthers);
+            .in(SimpleFault::hasOthers);
 
     /** Stalls a disk's writes for a while. */
-    static final Row STALL = Row.host(
+    static final SimpleFault STALL = SimpleFault.host(
             "stall",
             (world, host, own) -> {
                 host.disk().stall(world.nowNs() + own[0] * Faults.MS);
@@ -81,10 +81,10 @@ final class HostFaults {
             Parameter.ms(1, 3000));
 
     /** Hangs a disk for longer than any timeout, then restarts the process. */
-    static final Row HANG = Row.host("hang", HostFaults::hang, Parameter.ms(3000, 30_000));
+    static final SimpleFault HANG = SimpleFault.host("hang", HostFaults::hang, Parameter.ms(3000, 30_000));
 
     /** A disk is full for a while. */
-    static final Row FULL = Row.host(
+    static final SimpleFault FULL = SimpleFault.host(
             "full",
             (world, host, own) -> {
                 host.setFull(true);
@@ -94,7 +94,7 @@ final class HostFaults {
             Parameter.ms(10, 3000));
 
     /** Fails the log's next fsync, and later restarts the process. The data is lost, unless {@code written} is 1. */
-    static final Row SYNC_FAILS = Row.host(
+    static final SimpleFault SYNC_FAILS = SimpleFault.host(
             "sync-fails",
             (world, host, own) -> {
                 host.disk().failNextSave(own[0] == 1 ? FailedSave.WRITTEN : FailedSave.LOST, own[1] * Faults.MS);
@@ -104,7 +104,7 @@ final class HostFaults {
             Parameter.ms(10, 3000));
 
     /** Flips a bit in log reads, and later restarts the process. The replica must report the corruption and stop. */
-    static final Row FLIP_READ = Row.host(
+    static final SimpleFault FLIP_READ = SimpleFault.host(
             "flip-read",
             (world, host, own) -> {
                 host.disk().flipReads((int) own[0], own[1] * Faults.MS);
@@ -117,7 +117,7 @@ final class HostFaults {
      * Crashes a host, and flips a bit in a metadata record at its next start. That start must fail, and is then
      * retried.
      */
-    static final Row FLIP_RECORD = Row.host(
+    static final SimpleFault FLIP_RECORD = SimpleFault.host(
             "flip-record",
             (world, host, own) -> {
                 host.crash();
@@ -131,7 +131,7 @@ final class HostFaults {
      * Restarts a host with one replica's log hidden. That replica may have voted, so it must be treated as damaged,
      * not new, and must not start. A later restart restores the log.
      */
-    static final Row HIDE_LOG = Row.host(
+    static final SimpleFault HIDE_LOG = SimpleFault.host(
             "hide-log",
             (world, host, own) -> {
                 host.crash();
@@ -146,7 +146,7 @@ final class HostFaults {
      * Wipes a host's log, and optionally its state machines, and restarts it. Only if every group can tolerate the
      * permanent loss.
      */
-    static final Row WIPE = Row.host(
+    static final SimpleFault WIPE = SimpleFault.host(
             "wipe",
             (world, host, own) -> world.canLose(host) && wipe(world, host, own[1] == 1, own[0]),
             Parameter.ms(1, 1000),
@@ -156,7 +156,7 @@ final class HostFaults {
      * Rolls a host's disks back, once all its peers have persisted a later position of its store: otherwise they could
      * not detect it. Not used with membership changes, because a new member has persisted none.
      */
-    static final Row ROLL_BACK = Row.host(
+    static final SimpleFault ROLL_BACK = SimpleFault.host(
                     "roll-back",
                     (world, host, own) -> {
                         if (!host.isUp()) {
@@ -185,7 +185,7 @@ final class HostFaults {
      * As {@link #WIPE}, but also during bootstrap. A replica that has lost a vote or an acknowledged entry must not
      * become active again.
      */
-    static final Row WIPE_FOUNDER = Row.host(
+    static final SimpleFault WIPE_FOUNDER = SimpleFault.host(
                     "wipe-founder", (world, host, own) -> wipe(world, host, false, own[0]), Parameter.ms(1, 300))
             .in(shape -> shape.is(Setting.FOUNDING));
 
@@ -193,7 +193,7 @@ final class HostFaults {
      * Makes a state machine's next update throw. Its replica is quarantined until the process is restarted and the
      * operator resumes it.
      */
-    static final Row MACHINE_THROWS = Row.host(
+    static final SimpleFault MACHINE_THROWS = SimpleFault.host(
             "machine-throws",
             (world, host, own) -> {
                 host.machines().failNextUpdate(own[0], own[1] * Faults.MS);
@@ -206,7 +206,7 @@ final class HostFaults {
      * Fails a state machine's next sync. Its unsynced writes are lost with the process, so a later successful sync
      * must not be trusted. Its replica is quarantined until the process is restarted and the operator resumes it.
      */
-    static final Row MACHINE_SYNC_FAILS = Row.host(
+    static final SimpleFault MACHINE_SYNC_FAILS = SimpleFault.host(
                     "machine-sync-fails",
                     (world, host, own) -> {
                         host.machines().failNextSync(own[0], own[1] * Faults.MS);
@@ -220,7 +220,7 @@ final class HostFaults {
      * Deletes all or the newest data of an on-disk state machine, and restarts the process. The replica must rebuild
      * it from the log, or refuse to start if that is compacted. Only if every group can tolerate the permanent loss.
      */
-    static final Row LOSE_MACHINE = Row.host(
+    static final SimpleFault LOSE_MACHINE = SimpleFault.host(
                     "lose-machine",
                     HostFaults::loseMachine,
                     Parameter.group(),

@@ -15,7 +15,7 @@ final class MemberFaults {
      * Requests the membership {@code hosts}, where bit i is host i + 1. Those also in {@code learners} become
      * learners.
      */
-    static final Row RECONFIGURE = Row.host(
+    static final SimpleFault RECONFIGURE = SimpleFault.host(
                     "reconfigure",
                     (world, host, own) -> {
                         Map<String, MemberSpec> members = new TreeMap<>();
@@ -36,7 +36,7 @@ final class MemberFaults {
             .in(Shape::changesMembers);
 
     /** Asks a host to add or remove another one. */
-    static final Row CHANGE_MEMBER = Row.host(
+    static final SimpleFault CHANGE_MEMBER = SimpleFault.host(
                     "change-member",
                     (world, host, own) ->
                             host.changeMember(own[0], world.host(own[1]), own[2] == 1, own[3] * Faults.MS),

@@ -1,4 +1,7 @@
-/** What goes wrong: a class or a row ({@code HostFaults}, {@code WayFaults}) for each kind of fault, all of them listed in {@link io.flotilla.sim.fault.Faults}. */
+/**
+ * The faults that a simulation injects. Each kind is a class, or an entry in {@code HostFaults} or {@code LinkFaults}.
+ * {@link io.flotilla.sim.fault.Faults} lists them all.
+ */
 @NullMarked
 package io.flotilla.sim.fault;
 

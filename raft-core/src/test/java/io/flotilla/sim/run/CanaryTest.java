@@ -99,12 +99,15 @@ class CanaryTest {
                         }),
                         UnaryOperator.identity(),
                         Invariant.RECOVERY),
-                network("delivers to another host", OddNetwork::misdirects, Invariant.LIVENESS),
-                network("repeats requests", OddNetwork::repeatsRequests, Invariant.APPLIED_ONCE),
-                network("turns refusals of votes into votes", OddNetwork.changes(CanaryTest::grant), Invariant.ELECTED),
+                network("delivers to another host", FaultyTransport::misdirects, Invariant.LIVENESS),
+                network("repeats requests", FaultyTransport::repeatsRequests, Invariant.APPLIED_ONCE),
+                network(
+                        "turns refusals of votes into votes",
+                        FaultyTransport.changes(CanaryTest::grant),
+                        Invariant.ELECTED),
                 network(
                         "says that all is committed",
-                        OddNetwork.changes(CanaryTest::commit),
+                        FaultyTransport.changes(CanaryTest::commit),
                         Invariant.STATE_MACHINE_SAFETY),
                 new Canary(
                         "a clock goes back",
@@ -141,7 +144,7 @@ class CanaryTest {
     @Test
     void nothingIsNoticedWhereEveryPromiseIsKept() {
         try (Quiet quiet = new Quiet()) {
-            Setup setup = Setup.USUAL.withNetwork(OddNetwork::new).withWrite(batch -> each(batch, write -> write));
+            Setup setup = Setup.USUAL.withNetwork(FaultyTransport::new).withWrite(batch -> each(batch, write -> write));
             Scenario scenario = Scenario.ofSeed(1, EVENTS);
             assertThat(Minimizer.failureOf(scenario, setup)).isNull();
             assertThat(Minimizer.failureOf(withClocksMoved(scenario, 0), setup)).isNull();

@@ -20,7 +20,7 @@ final class Leaders {
     private static final long TIMEOUTS = 5;
     private static final long SLACK_NS = 2_000_000_000L;
     /** The engine's stall timeout is five seconds, and is checked every second. */
-    private static final long STORE_PATIENCE_NS = 10_000_000_000L;
+    private static final long STORE_TIMEOUT_NS = 10_000_000_000L;
 
     /** A host notices a failure of its log store within this time. */
     private static final long FAILURE_NS = 500_000_000L;
@@ -34,22 +34,22 @@ final class Leaders {
      * @param hangNs a stalled log store
      * @param failureNs a failed log store
      */
-    record Patience(long silenceNs, long hangNs, long failureNs) {
-        static Patience of(Shape shape) {
+    record Timeouts(long silenceNs, long hangNs, long failureNs) {
+        static Timeouts of(Shape shape) {
             long silenceNs = SLACK_NS + TIMEOUTS * shape.get(Setting.ELECTION_MS) * 1_000_000;
-            return new Patience(silenceNs, STORE_PATIENCE_NS + silenceNs, FAILURE_NS);
+            return new Timeouts(silenceNs, STORE_TIMEOUT_NS + silenceNs, FAILURE_NS);
         }
     }
 
     static void check(World world, SimHost host, NodeHost node) {
-        check(world, host, node, Patience.of(world.shape()));
+        check(world, host, node, Timeouts.of(world.shape()));
     }
 
     /** As {@link #check(World, SimHost, NodeHost)}, with other timeouts. */
-    static void check(World world, SimHost host, NodeHost node, Patience patience) {
-        long sinceNs = world.nowNs() - patience.silenceNs();
-        boolean hangs = host.storeOwesNs() > patience.hangNs();
-        boolean failed = host.disk().failedNs() > patience.failureNs();
+    static void check(World world, SimHost host, NodeHost node, Timeouts timeouts) {
+        long sinceNs = world.nowNs() - timeouts.silenceNs();
+        boolean hangs = host.storeOwesNs() > timeouts.hangNs();
+        boolean failed = host.disk().failedNs() > timeouts.failureNs();
         if (host.undisturbedSinceNs() > sinceNs) {
             return;
         }

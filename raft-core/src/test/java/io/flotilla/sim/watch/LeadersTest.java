@@ -11,7 +11,7 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.Violation;
 import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
-import io.flotilla.sim.watch.Leaders.Patience;
+import io.flotilla.sim.watch.Leaders.Timeouts;
 import io.flotilla.sim.work.Clients;
 import io.flotilla.sim.work.KvWorkload;
 import io.flotilla.testkit.InMemoryDisk.FailedSave;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** The checker detects a leader without a quorum or with a failed or hung log store, and accepts a healthy one. */
 class LeadersTest {
     private static final long MS = 1_000_000;
-    private static final Patience USUAL = Patience.of(Shape.plain());
+    private static final Timeouts USUAL = Timeouts.of(Shape.plain());
     /** Shorter than the engine's stall timeout. */
     private static final long HANGS_NS = 3_000 * MS;
 
@@ -50,8 +50,8 @@ class LeadersTest {
         return Objects.requireNonNull(host.node());
     }
 
-    private ThrowingCallable check(SimHost host, Patience patience) {
-        return () -> Leaders.check(world, host, nodeOf(host), patience);
+    private ThrowingCallable check(SimHost host, Timeouts timeouts) {
+        return () -> Leaders.check(world, host, nodeOf(host), timeouts);
     }
 
     private void propose(SimHost host) {
@@ -62,7 +62,7 @@ class LeadersTest {
     @Test
     void aLeaderThatIsHeardIsLeftAloneAndOneThatIsNotIsNoticed() {
         SimHost leader = leader();
-        Patience none = new Patience(1, USUAL.hangNs(), USUAL.failureNs());
+        Timeouts none = new Timeouts(1, USUAL.hangNs(), USUAL.failureNs());
         for (SimHost host : world.hosts()) {
             assertThatCode(check(host, USUAL)).doesNotThrowAnyException();
             if (host != leader) {
@@ -85,7 +85,7 @@ class LeadersTest {
             // it leads until it notices the failure
         }
         assertThatCode(check(leader, USUAL)).doesNotThrowAnyException();
-        assertThatThrownBy(check(leader, new Patience(USUAL.silenceNs(), USUAL.hangNs(), -1)))
+        assertThatThrownBy(check(leader, new Timeouts(USUAL.silenceNs(), USUAL.hangNs(), -1)))
                 .isInstanceOf(Violation.class)
                 .hasMessageStartingWith(Invariant.NO_VAIN_WORK + ": ")
                 .hasMessageContaining(leader + " leads although its log store has failed");
@@ -94,7 +94,7 @@ class LeadersTest {
     @Test
     void aLeaderWhoseStoreHangsIsNoticedWhileOthersCouldLead() {
         SimHost leader = leader();
-        Patience less = new Patience(USUAL.silenceNs(), HANGS_NS / 2, USUAL.failureNs());
+        Timeouts less = new Timeouts(USUAL.silenceNs(), HANGS_NS / 2, USUAL.failureNs());
         leader.disk().hang(world.nowNs() + 60_000 * MS);
         propose(leader);
         world.runFor(HANGS_NS);

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
  * whose log store has failed must still complete its requests.
  */
 public final class Operator {
-    private static final long BETWEEN_LOOKS_NS = 500_000_000;
+    private static final long CHECK_INTERVAL_NS = 500_000_000;
     /** An undisturbed stop takes less than this, and so does persisting a quarantine. */
     private static final long SETTLES_WITHIN_NS = 500_000_000;
 
@@ -49,7 +49,7 @@ public final class Operator {
         if (world.shape().is(Setting.ASKS_READY)) {
             askReady(node);
         }
-        lookLater(node);
+        scheduleCheck(node);
     }
 
     private void askReady(NodeHost node) {
@@ -69,20 +69,20 @@ public final class Operator {
         recorded.clear();
     }
 
-    private void lookLater(NodeHost node) {
-        world.after(BETWEEN_LOOKS_NS, () -> {
+    private void scheduleCheck(NodeHost node) {
+        world.after(CHECK_INTERVAL_NS, () -> {
             if (host.node() == node) {
                 Leaders.check(world, host, node);
                 Bounds.check(world, host, node);
-                node.info().groups().forEach(info -> look(node, info));
-                lookLater(node);
+                node.info().groups().forEach(info -> checkReplica(node, info));
+                scheduleCheck(node);
             }
         });
     }
 
-    private void look(NodeHost node, GroupInfo info) {
+    private void checkReplica(NodeHost node, GroupInfo info) {
         long group = info.groupId();
-        boolean out = isOut(info);
+        boolean out = isQuarantined(info);
         if (out && !host.isDamaged()) {
             throw world.violated(Invariant.STAYS_UP, "a replica is quarantined for no reason: " + info);
         }
@@ -115,7 +115,7 @@ public final class Operator {
         }));
     }
 
-    private static boolean isOut(GroupInfo info) {
+    private static boolean isQuarantined(GroupInfo info) {
         return info.status().startsWith("quarantined");
     }
 
@@ -140,7 +140,7 @@ public final class Operator {
             }
             if (delayNs >= SETTLES_WITHIN_NS && !host.isDisturbed(sinceNs)) {
                 boolean goesOn =
-                        node.info().groups().stream().anyMatch(info -> info.groupId() == group && !isOut(info));
+                        node.info().groups().stream().anyMatch(info -> info.groupId() == group && !isQuarantined(info));
                 world.expect(
                         !goesOn,
                         Invariant.LOUD_DAMAGE,

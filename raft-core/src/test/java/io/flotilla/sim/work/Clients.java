@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Clients {
     /** A rejected client waits at least an election timeout divided by this. */
-    private static final long PATIENCE = 4;
+    private static final long BACKOFF_DIVISOR = 4;
     /** The interval between deadline checks on a host that was paused or slow. */
     private static final long DISTURBED_NS = 1_000_000_000L;
 
@@ -113,7 +113,7 @@ public final class Clients {
     private void think(boolean refused) {
         if (!stopped) {
             long us = world.shape().get(Setting.THINK_US);
-            us = refused ? Math.max(us, 1000 * world.shape().get(Setting.ELECTION_MS) / PATIENCE) : us;
+            us = refused ? Math.max(us, 1000 * world.shape().get(Setting.ELECTION_MS) / BACKOFF_DIVISOR) : us;
             world.after(1000 * (us / 2 + numbers.below(us + 1)), () -> next(refused));
         }
     }

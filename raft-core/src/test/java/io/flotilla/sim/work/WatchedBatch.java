@@ -38,11 +38,11 @@ final class WatchedBatch implements CommandBatch {
 
     /** Call when the state machine has returned. Returns the last command's result. */
     Result end() {
-        told();
+        reportCurrent();
         return result;
     }
 
-    private void told() {
+    private void reportCurrent() {
         if (under) {
             under = false;
             watcher.applied(index, command, WatchedMachine.hashOf(result.value(), result.data()));
@@ -72,7 +72,7 @@ final class WatchedBatch implements CommandBatch {
 
     @Override
     public boolean next() {
-        told();
+        reportCurrent();
         boolean more = many == null ? !begun : many.next();
         begun = true;
         if (more) {

@@ -38,8 +38,7 @@ public final class BackgroundThread implements Background {
                 task.get();
                 task = null;
             } catch (InterruptedException e) {
-                interrupted =
-                        true; // keep waiting: LMDB breaks if it is closed or written during the task
+                interrupted = true; // keep waiting: LMDB breaks if it is closed or written during the task
             } catch (ExecutionException e) {
                 throw new IllegalStateException("a background task failed: " + e.getCause(), e);
             }

@@ -7,8 +7,8 @@ import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.StoreHeader;
 import io.flotilla.logdb.store.StoreTally;
 import io.flotilla.logdb.wal.CommitRecord;
-import io.flotilla.logdb.wal.FiledDisk;
-import io.flotilla.logdb.wal.InMemoryCommitFiles;
+import io.flotilla.logdb.wal.InMemoryWalFiles;
+import io.flotilla.logdb.wal.WalDisk;
 import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.model.HardState;
 import io.flotilla.model.ReplicaKey;
@@ -31,7 +31,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /**
- * The released bytes: {@code format-v3.txt} holds key and value of everything that {@link FormatFixture} leaves in a store without commit files, {@code
+ * The released bytes: {@code format-v3.txt} holds key and value of everything that {@link FormatFixture} leaves in a store without WAL files, {@code
  * format-v4.txt} the same of one with them, and what the files hold. A change of either is a new version of the format.
  */
 class FormatTest {
@@ -41,9 +41,9 @@ class FormatTest {
     private static final WalStore.Limits LIMITS = new WalStore.Limits(1, 32 << 10, 80 << 10, Integer.MAX_VALUE);
 
     private final InMemoryOrderedStore store = new InMemoryOrderedStore();
-    private final FiledDisk disk = new FiledDisk(
+    private final WalDisk disk = new WalDisk(
             store,
-            new InMemoryCommitFiles(new Random(1), new StoreTally(), LIMITS.fileBytes()),
+            new InMemoryWalFiles(new Random(1), new StoreTally(), LIMITS.fileBytes()),
             LIMITS,
             FormatFixture.EFFORT,
             () -> false);

@@ -2,8 +2,8 @@ package io.flotilla.logdb.journal;
 
 import io.flotilla.logdb.store.InMemoryOrderedStore;
 import io.flotilla.logdb.store.StoreTally;
-import io.flotilla.logdb.wal.FiledDisk;
-import io.flotilla.logdb.wal.InMemoryCommitFiles;
+import io.flotilla.logdb.wal.InMemoryWalFiles;
+import io.flotilla.logdb.wal.WalDisk;
 import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
@@ -34,7 +34,7 @@ final class JournalDisk implements LogDisk {
             new WalStore.Limits(1, 64 << 10, 80 << 10, 8 << 10),
             WalStore.Limits.NO_FILES);
 
-    private final FiledDisk disk;
+    private final WalDisk disk;
     private @Nullable LogDb open;
 
     JournalDisk(long seed, StoreTally tally) {
@@ -43,14 +43,14 @@ final class JournalDisk implements LogDisk {
         store.turnBits(TURNS_ONE_IN);
         Compactor.Effort effort = EFFORTS.get(chance.nextInt(EFFORTS.size()));
         WalStore.Limits limits = LIMITS.get(chance.nextInt(LIMITS.size()));
-        InMemoryCommitFiles files = new InMemoryCommitFiles(chance, tally, limits.fileBytes());
+        InMemoryWalFiles files = new InMemoryWalFiles(chance, tally, limits.fileBytes());
         if (chance.nextBoolean()) {
             files.needRoomForEveryWrite();
         }
-        disk = new FiledDisk(store, files, limits, effort, chance::nextBoolean);
+        disk = new WalDisk(store, files, limits, effort, chance::nextBoolean);
     }
 
-    private JournalDisk(FiledDisk disk) {
+    private JournalDisk(WalDisk disk) {
         this.disk = disk;
     }
 

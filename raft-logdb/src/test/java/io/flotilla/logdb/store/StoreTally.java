@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class StoreTally {
     final LongAdder commits = new LongAdder();
 
-    /** Commits that were durable in a commit file first. */
+    /** Commits that were durable in a WAL file first. */
     public final LongAdder inFiles = new LongAdder();
 
     /** Bytes of the values in them. */

@@ -1,0 +1,31 @@
+package io.flotilla.sim.liveness;
+
+import io.flotilla.sim.World;
+import io.flotilla.sim.check.Invariant;
+
+/** Without requests, neither logs nor state machines access their disks ({@link Invariant#NO_VAIN_WORK}). */
+final class IdleDisks implements LivenessScenario {
+    /** Long enough for the compactions and syncs of earlier requests, which run every few seconds. */
+    private static final long SETTLED_NS = 12_000_000_000L;
+
+    private static final long IDLE_NS = 6_000_000_000L;
+
+    @Override
+    public void run(World world, Liveness phase) {
+        world.runFor(SETTLED_NS);
+        long before = diskWork(world);
+        world.runFor(IDLE_NS);
+        long work = diskWork(world) - before;
+        world.expect(
+                work == 0,
+                Invariant.NO_VAIN_WORK,
+                work + " times a disk had something to do though nobody asked anything");
+    }
+
+    private static long diskWork(World world) {
+        long syncs = world.hosts().stream()
+                .mapToLong(host -> host.machines().syncs())
+                .sum();
+        return world.events(World.DISK) + syncs;
+    }
+}

@@ -1,0 +1,187 @@
+package io.flotilla.logdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.logdb.PowerLossDisk.Loss;
+import io.flotilla.logdb.workload.BatchSeries;
+import io.flotilla.spi.LogDbException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+
+/**
+ * One run of a saving process, on the files that an earlier run left. Disk images are made and checked at every flush,
+ * and the process ends at one chosen point.
+ */
+final class TracedProcess {
+    /** How a life ends. */
+    enum End {
+        /** By a power failure: what was not flushed may be lost. */
+        POWER_FAILURE,
+        /** It is killed: what it wrote is in the cache, and the next process sees it, flushed or not. */
+        KILL,
+        /**
+         * The disk says that it could not write a meta page, which it wrote nevertheless. LMDB then writes the old one into the cache, without a flush, and gives up; the next process
+         * sees the old one.
+         */
+        META_PAGE_FAILURE
+    }
+
+    /**
+     * What a life begins on.
+     *
+     * @param directory with its cache
+     * @param acknowledged last batch that was said to be durable
+     * @param written what was saved until then
+     * @param series what is saved from now on; the same as far as it was acknowledged
+     */
+    record Start(PowerLossDirectory directory, int acknowledged, BatchSeries written, BatchSeries series) {
+        static Start nothing(BatchSeries series) {
+            return new Start(new PowerLossDirectory(), 0, series, series);
+        }
+    }
+
+    private static final Path FAILURES = Path.of("target", "crash-images");
+
+    private final CrashImages images;
+    private final End end;
+    private final Random random;
+    private final PowerLossDirectory directory;
+    private final BatchSeries series;
+    private final Set<Path> flushedDirectories = new HashSet<>();
+
+    /** What an image may hold; until the store was opened it is what was saved before. */
+    private BatchSeries expected;
+
+    private int acknowledged;
+    private boolean flushed;
+    private int event;
+    private Start next;
+    private int moments;
+
+    TracedProcess(CrashImages images, Start start, End end, Random random) {
+        this.images = images;
+        this.end = end;
+        this.random = random;
+        directory = new PowerLossDirectory(start.directory);
+        acknowledged = start.acknowledged;
+        expected = start.written;
+        series = start.series;
+        next = start;
+    }
+
+    /** What its end left. */
+    Start next() {
+        return next;
+    }
+
+    /** Runs it for so many batches. */
+    void run(Path scratch, Path store, int batches) throws IOException, LogDbException, InterruptedException {
+        Map<String, byte[]> before = directory.content();
+        Files.createDirectories(before.isEmpty() ? store.getParent() : store);
+        for (Map.Entry<String, byte[]> file : before.entrySet()) {
+            Files.write(store.resolve(file.getKey()), file.getValue());
+        }
+        List<StoreEvent> events =
+                StoreTrace.ofSeries(scratch, store, series, acknowledged + batches, SeriesChild.LIMITS.directCommits());
+        for (StoreEvent each : events) {
+            event++;
+            take(each, store);
+        }
+        for (Map.Entry<String, byte[]> file : directory.content().entrySet()) {
+            assertThat(file.getValue())
+                    .as("the trace saw every write to %s", file.getKey())
+                    .isEqualTo(Files.readAllBytes(store.resolve(file.getKey())));
+        }
+        assertThat(moments).as("moments at which it could end").isPositive();
+    }
+
+    private void take(StoreEvent each, Path store) throws IOException, LogDbException {
+        if (each instanceof StoreEvent.Written written) {
+            if (written.flushed()) {
+                writtenThrough(written);
+            } else {
+                directory.file(written.file()).write(written.offset(), written.bytes());
+            }
+        } else if (each instanceof StoreEvent.Flushed file) {
+            for (Loss loss : Loss.values()) {
+                // what is found without all of them was found at the last flush, but before the first
+                if (loss != Loss.ALL || !flushed) {
+                    check(loss);
+                }
+            }
+            directory.file(file.file()).flush();
+            flushed = true;
+        } else if (each instanceof StoreEvent.Made made) {
+            directory.file(made.file());
+        } else if (each instanceof StoreEvent.Deleted deleted) {
+            directory.delete(deleted.file());
+        } else if (each instanceof StoreEvent.Renamed renamed) {
+            directory.rename(renamed.from(), renamed.to());
+        } else if (each instanceof StoreEvent.DirectoryFlushed flushed) {
+            flushedDirectories.add(flushed.directory());
+            if (flushed.directory().equals(store)) {
+                directory.flushNames();
+            }
+        } else if (each instanceof StoreEvent.Opened opened) {
+            assertThat(opened.number()).isBetween(acknowledged, acknowledged + 1);
+            assertThat(flushedDirectories).as("the file's name is durable").contains(store, store.getParent());
+            acknowledged = opened.number(); // who sees it may act on it
+            expected = series;
+            check(Loss.ALL);
+        } else if (each instanceof StoreEvent.Said said) {
+            assertThat(said.number()).isEqualTo(acknowledged + 1);
+            acknowledged = said.number();
+        }
+    }
+
+    /** A meta page, which is durable when the call returns. */
+    private void writtenThrough(StoreEvent.Written written) throws IOException, LogDbException {
+        int length = written.bytes().length;
+        int from = (int) written.offset();
+        PowerLossDisk data = directory.file(written.file());
+        byte[] before = Arrays.copyOfRange(data.content(), from, from + length);
+        data.write(from, written.bytes());
+        check(Loss.NONE);
+        if (end == End.KILL && choose()) {
+            next = new Start(new PowerLossDirectory(directory), acknowledged, expected, expected);
+        }
+        data.flush(from, length);
+        if (end == End.META_PAGE_FAILURE && choose()) {
+            PowerLossDirectory failed = new PowerLossDirectory(directory);
+            failed.file(written.file()).write(from, before);
+            int number = images.check(failed.content(), expected, acknowledged);
+            next = new Start(failed, acknowledged, expected, expected.fork(number, random.nextLong()));
+        }
+    }
+
+    private boolean choose() {
+        moments++;
+        return random.nextInt(moments) == 0;
+    }
+
+    private void check(Loss loss) throws IOException, LogDbException {
+        Map<String, byte[]> image = directory.image(loss, random);
+        try {
+            int number = images.check(image, expected, acknowledged);
+            if (end == End.POWER_FAILURE && choose()) {
+                next = new Start(PowerLossDirectory.of(image), number, expected, expected);
+            }
+        } catch (LogDbException | AssertionError e) {
+            Path kept = Files.createDirectories(FAILURES.resolve("series" + expected + "-" + event + "-" + loss));
+            for (Map.Entry<String, byte[]> file : image.entrySet()) {
+                Files.write(kept.resolve(file.getKey()), file.getValue());
+            }
+            throw new AssertionError(
+                    "an image is not what it must be: " + e.getMessage() + "\nseries " + expected + ", event " + event
+                            + ", lost " + loss + ", acknowledged " + acknowledged + ", kept as " + kept,
+                    e);
+        }
+    }
+}
