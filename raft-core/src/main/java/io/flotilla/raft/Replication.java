@@ -51,9 +51,7 @@ final class Replication {
         updateCommittedMembers();
     }
 
-    /**
-     * Adopts a new membership. Remaining members keep their progress, and new ones are probed from the end of the log.
-     */
+    /** Adopts a new membership. Remaining members keep their progress; new ones are probed from the log's end. */
     void onMembership() {
         Replicas before = replicas;
         @Nullable Progress[] known = progresses;
@@ -275,10 +273,7 @@ final class Replication {
         return true;
     }
 
-    /**
-     * Reports the messages in flight to responsive members. The windows of other members never drain, so they are left
-     * out.
-     */
+    /** Reports the messages in flight to responsive members only, because the other members' windows never drain. */
     void reportGauges(GaugeSink gauges) {
         for (Progress progress : progresses) {
             if (progress != null

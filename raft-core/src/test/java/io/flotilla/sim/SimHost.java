@@ -251,10 +251,7 @@ public final class SimHost {
         return handOver(group, target, timeoutNs) != null;
     }
 
-    /**
-     * Requests a leadership transfer, which must complete in time. Returns null if it has no process or no replica of
-     * the group.
-     */
+    /** Requests a leadership transfer, which must complete in time. Returns null without a process or a replica. */
     @Nullable
     public CompletableFuture<?> handOver(long group, long target, long timeoutNs) {
         NodeHost running = node;
@@ -387,10 +384,7 @@ public final class SimHost {
         return NodeHost.open(config.build());
     }
 
-    /**
-     * Starts this host's replica of a group, if it has or may get one that is not running. Returns true if it was
-     * started.
-     */
+    /** Starts the group's replica, if this host has or may get one that is not running. Returns true if it did. */
     public boolean startReplica(long group) {
         return replicas.start(group);
     }
@@ -400,10 +394,7 @@ public final class SimHost {
         replicas.mustBeClosed(group, done);
     }
 
-    /**
-     * Tries to restart a stopped replica with other initial members, and with another replica id. Both must be
-     * refused.
-     */
+    /** Checks that a stopped replica cannot be restarted with other initial members, or with another replica id. */
     public void startWrongly(long group) {
         replicas.startWrongly(group);
     }
@@ -544,10 +535,7 @@ public final class SimHost {
         groups().forEach(group -> world.facts().onWipe(group, replicaOf(group)));
     }
 
-    /**
-     * Crashes the host, restores its disks from a copy, and deletes its state machines' data. It no longer counts
-     * toward quorums.
-     */
+    /** Crashes the host, restores its disks from a copy and wipes its state machines. Quorums no longer count it. */
     public void rollBack(SimStore.Copy copy) {
         crash();
         wiped = true;
