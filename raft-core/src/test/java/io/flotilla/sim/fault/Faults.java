@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class Faults {
     static final long MS = 1_000_000;
 
-    /** In the order in which they came to be: seeds refer to it. */
+    /** In the order in which they were added. Seeds depend on this order. */
     public static final List<FaultKind> ALL = List.of(
             new ProcessEnds("crash", SimHost::crash),
             new PowerFailure(),

@@ -1,5 +1,5 @@
 /**
- * The faults that a simulation injects. Each kind is a class, or an entry in {@code HostFaults} or {@code LinkFaults}.
+ * The kinds of fault. Each is a class, or a constant in {@code HostFaults}, {@code LinkFaults} or {@code MemberFaults}.
  * {@link io.flotilla.sim.fault.Faults} lists them all.
  */
 @NullMarked

@@ -7,7 +7,7 @@ import java.util.List;
 public final class Faults {
     private Faults() {}
 
-    /** In the order in which they were added. Seeds depend on this order. */
+    /** One of each kind. */
     public static List<Fault> all() {
         List<Fault> faults =
                 new ArrayList<>(List.of(new Kill(), new Pause(), new Slow(), new Reset(), new DiskFull(), new Wipe()));

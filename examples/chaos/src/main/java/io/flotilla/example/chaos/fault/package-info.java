@@ -1,6 +1,6 @@
 /**
- * The kinds of fault. Each is a class, or a constant in {@code HostFaults}, {@code LinkFaults} or {@code
- * MemberFaults}. {@link io.flotilla.sim.fault.Faults} lists them all.
+ * Injectable faults, one class each. To add one, implement {@link io.flotilla.example.chaos.fault.Fault} and list it in
+ * {@code Faults}.
  */
 @NullMarked
 package io.flotilla.example.chaos.fault;
