@@ -3,7 +3,10 @@ package io.flotilla.raft;
 import io.flotilla.model.Message.PreVoteResponse;
 import io.flotilla.raft.Quorum.VoteResult;
 
-/** Asks whether an election could be won before it disturbs anybody (thesis §9.6). Its own answer counts at once: it promises nothing. */
+/**
+ * Runs a pre-vote, to learn whether it could win before it increments the term (thesis §9.6). Its own pre-vote counts
+ * at once, because nothing has to be persisted.
+ */
 final class PreCandidate extends Contender {
     private boolean withdrawn;
 
@@ -17,12 +20,12 @@ final class PreCandidate extends Contender {
     }
 
     @Override
-    void ask() {
+    void requestVotes() {
         Raft raft = raft();
         Replicas replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {
             if (i != replicas.self() && replicas.isVoter(i)) {
-                raft.election().ask(replicas.idAt(i));
+                raft.election().sendPreVote(replicas.idAt(i));
             }
         }
         decide(tally().count(raft.selfId(), true));
@@ -52,7 +55,7 @@ final class PreCandidate extends Contender {
         switch (result) {
             case WON -> {
                 if (!withdrawn) {
-                    raft().becomeCandidate(false).ask();
+                    raft().becomeCandidate(false).requestVotes();
                 }
             }
             case LOST -> raft().becomeFollower(raft().term(), 0);

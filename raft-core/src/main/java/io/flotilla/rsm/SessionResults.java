@@ -58,7 +58,7 @@ final class SessionResults {
             sweep();
             charge(dataBytes);
         }
-        if (data != null && !makeRoom(data.length)) {
+        if (data != null && !reserveOrEvict(data.length)) {
             return;
         }
         int row = size * FIELDS;
@@ -72,8 +72,8 @@ final class SessionResults {
         bytes += bytesOf(size++);
     }
 
-    /** If the host has no memory left, the oldest data of this replica makes room. */
-    private boolean makeRoom(int length) {
+    /** Reserves memory for new data. If the host has none left, evicts this replica's oldest data. */
+    private boolean reserveOrEvict(int length) {
         if (charge(dataBytes + length)) {
             return true;
         }

@@ -16,8 +16,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link SnapshotWriter} wrote. {@link #verify} reads the whole file once; a machine is given nothing of a file that was not verified. Not
- * thread safe.
+ * Reads the format of {@link SnapshotWriter}. Call {@link #verify}, which reads the whole file, before passing any of
+ * it to a state machine. Not thread safe.
  */
 public final class SnapshotReader {
     private static final int FOOTER_LENGTH = Long.BYTES + Integer.BYTES;
@@ -28,14 +28,18 @@ public final class SnapshotReader {
     private long position;
     private long checksum;
 
-    /** Reads the header. {@code file} stays the caller's to close. @throws CorruptSnapshotException if this is no snapshot */
+    /**
+     * Reads the header. The caller closes {@code file}.
+     *
+     * @throws CorruptSnapshotException if the file is not a snapshot
+     */
     public SnapshotReader(StoredFile file) throws IOException {
         this.file = file;
         byte[] magic = bytes(SnapshotWriter.MAGIC.length);
         if (!Arrays.equals(magic, SnapshotWriter.MAGIC)) {
             throw new CorruptSnapshotException("the file is not a snapshot: wrong magic number");
         }
-        int version = number();
+        int version = readInt();
         if (version != SnapshotWriter.VERSION) {
             throw new CorruptSnapshotException(
                     "version must be " + SnapshotWriter.VERSION + ", found " + version + "; a newer release wrote it");
@@ -48,7 +52,11 @@ public final class SnapshotReader {
         return header;
     }
 
-    /** Reads everything and compares every sum. @throws CorruptSnapshotException naming what differs */
+    /**
+     * Verifies the length and checksum of the whole file.
+     *
+     * @throws CorruptSnapshotException if either differs
+     */
     public void verify() throws IOException {
         CRC32C crc = new CRC32C();
         byte[] buffer = new byte[(int) Math.min(SnapshotWriter.MAX_BLOCK_BYTES, file.length())];
@@ -56,7 +64,7 @@ public final class SnapshotReader {
         for (long at = 0; at < body; ) {
             int read = file.read(at, buffer, 0, (int) Math.min(buffer.length, body - at));
             if (read <= 0) {
-                throw cutOff(at);
+                throw truncatedAt(at);
             }
             crc.update(buffer, 0, read);
             at += read;
@@ -79,7 +87,7 @@ public final class SnapshotReader {
         return checksum;
     }
 
-    /** Reads bytes as they are, from {@code offset} behind the header on; -1 where the footer begins. */
+    /** Reads raw bytes at {@code offset}, counted from the end of the header. Returns -1 at the footer. */
     int readBody(long offset, byte[] target) throws IOException {
         long left = file.length() - FOOTER_LENGTH - stateStart - offset;
         if (left <= 0) {
@@ -87,21 +95,22 @@ public final class SnapshotReader {
         }
         int read = file.read(stateStart + offset, target, 0, (int) Math.min(left, target.length));
         if (read <= 0) {
-            throw cutOff(stateStart + offset);
+            throw truncatedAt(stateStart + offset);
         }
         return read;
     }
 
-    /** The state, from its beginning. Ends where the machine's own bytes ended. */
+    /** A stream of exactly the bytes that the state machine wrote. */
     public InputStream state() {
         position = stateStart;
         return new Section();
     }
 
     /**
-     * Writes the files that the machine added into {@code directory}, which is made if there are any; numbers name them.
+     * Extracts the files that the state machine added into {@code directory}, named by their ids. The directory is
+     * created if there are any.
      *
-     * @return what the machine is given beside its state
+     * @return the files to pass to the state machine
      */
     public List<SnapshotFile> files(Path directory) throws IOException {
         position = stateStart;
@@ -123,7 +132,7 @@ public final class SnapshotReader {
     }
 
     private void skipSection() throws IOException {
-        for (int length = number(); length != 0; length = number()) {
+        for (int length = readInt(); length != 0; length = readInt()) {
             position += Integer.BYTES + checkedLength(length);
         }
     }
@@ -139,12 +148,12 @@ public final class SnapshotReader {
     /** The next block; null at the end of its section. */
     private byte @Nullable [] block() throws IOException {
         long start = position;
-        int length = number();
+        int length = readInt();
         if (length == 0) {
             return null;
         }
         checkedLength(length);
-        int sum = number();
+        int sum = readInt();
         byte[] block = bytes(length);
         CRC32C crc = new CRC32C();
         crc.update(block, 0, length);
@@ -163,7 +172,7 @@ public final class SnapshotReader {
         return length;
     }
 
-    private int number() throws IOException {
+    private int readInt() throws IOException {
         return ByteBuffer.wrap(bytes(Integer.BYTES))
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .getInt();
@@ -171,14 +180,14 @@ public final class SnapshotReader {
 
     private byte[] bytes(int length) throws IOException {
         if (length > file.length() - position) {
-            throw cutOff(file.length());
+            throw truncatedAt(file.length());
         }
         byte[] bytes = new byte[length];
         int filled = 0;
         while (filled < length) {
             int read = file.read(position + filled, bytes, filled, length - filled);
             if (read <= 0) {
-                throw cutOff(position + filled);
+                throw truncatedAt(position + filled);
             }
             filled += read;
         }
@@ -186,7 +195,7 @@ public final class SnapshotReader {
         return bytes;
     }
 
-    private static CorruptSnapshotException cutOff(long at) {
+    private static CorruptSnapshotException truncatedAt(long at) {
         return new CorruptSnapshotException("the snapshot is truncated at byte " + at);
     }
 

@@ -12,7 +12,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 
-/** The checker against its dumb twin, and against registers that really behave. jqwik prints the seed that fails. */
+/**
+ * Tests the checker against the brute-force reference, and on histories of correct registers. jqwik prints the seed
+ * that fails.
+ */
 @Tag("long")
 class LinearizabilityProperties {
     private static final List<Function> ALL = List.of(Function.values());
@@ -22,14 +25,14 @@ class LinearizabilityProperties {
     void verdictIsThatOfTryingEveryOrder(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
         var verdict = LinearizabilityChecker.check(operations, Long.MAX_VALUE);
-        assertThat(verdict.isLinearizable()).isEqualTo(EveryOrder.explains(operations));
+        assertThat(verdict.isLinearizable()).isEqualTo(BruteForceChecker.explains(operations));
     }
 
     /** However few configurations are kept: what is refuted has no order, and an order that is found holds. */
     @Property(tries = 4_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void fewConfigurationsDecideNothingWrong(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
-        boolean explained = EveryOrder.explains(operations);
+        boolean explained = BruteForceChecker.explains(operations);
         for (int width = 1; width <= 3; width++) {
             Relaxation relaxation = new Relaxation(Plan.of(operations), width);
             Outcome outcome = relaxation.run(Long.MAX_VALUE);
@@ -44,11 +47,11 @@ class LinearizabilityProperties {
         }
     }
 
-    /** Nor is it decided wrong from the midst of the events on, whatever was before, nor up to somewhere in them. */
+    /** A relaxation of any range of events never refutes a linearizable history. */
     @Property(tries = 4_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void aPartOfTheEventsRefutesNothingThatHasAnOrder(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
-        if (!EveryOrder.explains(operations)) {
+        if (!BruteForceChecker.explains(operations)) {
             return;
         }
         int events = 2 * operations.size();
@@ -61,7 +64,10 @@ class LinearizabilityProperties {
         }
     }
 
-    /** A register's history is never refuted, and where the beam finds an order it holds: many steps under way, few letters. */
+    /**
+     * A correct register's history is never refuted, and the beam's orders are valid, with high concurrency and few
+     * values.
+     */
     @Property(tries = 300, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void whatARegisterDidIsNotRefuted(@ForAll long seed) {
         SeededRandom random = new SeededRandom(seed);
@@ -97,33 +103,34 @@ class LinearizabilityProperties {
     @Example
     void ofTheSmallHistoriesAQuarterAndMoreIsOfEachKind() {
         long right = java.util.stream.LongStream.range(0, 3_000)
-                .filter(seed -> EveryOrder.explains(SmallHistories.of(seed)))
+                .filter(seed -> BruteForceChecker.explains(SmallHistories.of(seed)))
                 .count();
         assertThat(right).isBetween(750L, 2_250L);
     }
 
-    /** Nothing of a conflict can be left out, and what is left out plays no part: both by trying every order. */
+    /** A conflict is sufficient and minimal, as verified by brute force. */
     @Property(tries = 2_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void conflictIsAContradictionAndNoneOfItCanBeSpared(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
-        if (EveryOrder.explains(operations)) {
+        if (BruteForceChecker.explains(operations)) {
             return;
         }
         Explanation explanation = Explanation.of("k", operations);
         assertThat(explanation.conflict()).contains(explanation.breaking());
         List<Operation> core = onlyCertain(
                 operations, explanation.conflict(), explanation.breaking().endedAt());
-        assertThat(EveryOrder.explains(core)).isFalse();
+        assertThat(BruteForceChecker.explains(core)).isFalse();
         for (Operation spared : explanation.conflict()) {
             List<Operation> fewer = new ArrayList<>(explanation.conflict());
             fewer.remove(spared);
             if (!spared.equals(explanation.breaking())) {
-                assertThat(EveryOrder.explains(onlyCertain(
+                assertThat(BruteForceChecker.explains(onlyCertain(
                                 operations, fewer, explanation.breaking().endedAt())))
                         .isTrue();
             }
         }
-        assertThat(EveryOrder.explains(before(operations, explanation.breaking().endedAt())))
+        assertThat(BruteForceChecker.explains(
+                        before(operations, explanation.breaking().endedAt())))
                 .as("before the breaking event all was well")
                 .isTrue();
     }
@@ -142,7 +149,7 @@ class LinearizabilityProperties {
                 .toList();
     }
 
-    /** What was known before that event. */
+    /** The history as known before that event. */
     private static List<Operation> before(List<Operation> operations, int event) {
         return operations.stream()
                 .filter(operation -> operation.invokedAt() < event)

@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** One life of a host's end of the simulated network. */
+/** The simulated transport of one process. */
 final class Endpoint implements Transport {
     /** Longest pause before a connection is tried again. */
     private static final long RECONNECT_NS = 60_000_000;
@@ -39,17 +39,17 @@ final class Endpoint implements Transport {
     private @Nullable TransportListener listener;
     private boolean closed;
 
-    /** Where it listens. */
+    /** The listen address. */
     private final String address;
-    /** Where others are; null where every host is found by its number. */
+    /** The peer addresses; null if hosts are found by number. */
     private @Nullable Map<String, List<String>> book;
 
-    /** One that finds every host, whatever its address. */
+    /** Creates an endpoint that finds every host, regardless of addresses. */
     Endpoint(World world, SimHost host) {
         this(world, host, host + ":1", false);
     }
 
-    /** @param byAddress finds others only where they listen */
+    /** @param byAddress whether peers are reachable only at their listen addresses */
     Endpoint(World world, SimHost host, String address, boolean byAddress) {
         this.address = address;
         this.book = byAddress ? Map.of() : null;
@@ -62,7 +62,7 @@ final class Endpoint implements Transport {
         }
     }
 
-    /** When the last of the frames that are on their way to others, as far as they can arrive, is there. */
+    /** The arrival time of the last frame in flight on a link that is not cut. */
     long lastArrivalNs(long nowNs) {
         long last = nowNs;
         for (Lane lane : lanes) {
@@ -73,19 +73,19 @@ final class Endpoint implements Transport {
         return last;
     }
 
-    /** A connection to another host, being made or up. */
+    /** An outbound connection, established or being dialled. */
     private static final class Lane {
         final int target;
 
         @Nullable
         Endpoint connectedTo;
-        /** Counts connections: a frame belongs to the one that it was sent on. */
+        /** The connection's generation. Frames of an earlier one are dropped. */
         long connection;
 
         long lastArrivalNs;
         long sent;
-        /** Frames on the way, of the present connection. */
-        long underWay;
+        /** Frames in flight on the current connection. */
+        long inFlight;
 
         long dropped;
         /** Data frames that wait for {@link Link#holdData} to end. */
@@ -144,7 +144,7 @@ final class Endpoint implements Transport {
         Lane lane = lanes[SimHost.indexOf(hostId)];
         if (closed
                 || lane.connectedTo == null
-                || !network.between(host.index(), lane.target).hasRoom(world.nowNs(), lane.underWay)) {
+                || !network.between(host.index(), lane.target).hasCapacity(world.nowNs(), lane.inFlight)) {
             lane.dropped++;
             return false;
         }
@@ -158,8 +158,8 @@ final class Endpoint implements Transport {
         if (observer != null && bytes[FrameCodec.TYPE_OFFSET] == FrameType.MESSAGES.code()) {
             show(bytes.length, observer);
         }
-        if (bytes[FrameCodec.TYPE_OFFSET] == FrameType.REQUEST.code() && network.isOverheard(host.index())) {
-            overhear(lane, bytes);
+        if (bytes[FrameCodec.TYPE_OFFSET] == FrameType.REQUEST.code() && network.hasForger(host.index())) {
+            forgeResponses(lane, bytes);
         }
         if (frame.isControl() || (lane.held.isEmpty() && !holdsData(lane))) {
             transmit(lane, bytes);
@@ -198,7 +198,7 @@ final class Endpoint implements Transport {
         }
     }
 
-    private void overhear(Lane lane, byte[] bytes) {
+    private void forgeResponses(Lane lane, byte[] bytes) {
         try {
             RequestCodec.decodeRequests(
                     scratch, 0, bytes.length, request -> network.onRequest(host.index(), lane.target, request));
@@ -207,7 +207,7 @@ final class Endpoint implements Transport {
         }
     }
 
-    /** Sends what no engine sends, as far as there is a connection. */
+    /** Sends a forged frame, if there is a connection. */
     void forge(int target, FrameParts frame) {
         Lane lane = lanes[target];
         if (!closed && lane.connectedTo != null) {
@@ -215,7 +215,10 @@ final class Endpoint implements Transport {
         }
     }
 
-    /** Message by message only what Raft must bear is lost, doubled or reordered: requests come once or not at all, as on connections. */
+    /**
+     * Without TCP semantics, only Raft messages are lost, duplicated or reordered. Requests arrive at most once, as on
+     * a real connection.
+     */
     private void transmit(Lane lane, byte[] bytes) {
         Link link = network.between(host.index(), lane.target);
         long now = world.nowNs();
@@ -243,10 +246,10 @@ final class Endpoint implements Transport {
         } else {
             arrivalNs += numbers.below(meanNs * 10);
         }
-        lane.underWay++;
+        lane.inFlight++;
         world.at(arrivalNs, new Delivery(lane, lane.connection, bytes));
         if (single && raft && !torn && link.repeatsNow(now, numbers)) {
-            lane.underWay++;
+            lane.inFlight++;
             world.at(arrivalNs + numbers.below(meanNs * 20), new Delivery(lane, lane.connection, bytes.clone()));
         }
     }
@@ -258,7 +261,7 @@ final class Endpoint implements Transport {
 
     @Override
     public void flush() {
-        // every frame is on its way at once
+        // frames are transmitted when they are sent
     }
 
     @Override
@@ -290,7 +293,7 @@ final class Endpoint implements Transport {
         vanish();
     }
 
-    /** Ends at once: nothing is told to this host any more. */
+    /** Closes at once, with no further calls to the listener. */
     void vanish() {
         if (!closed) {
             closed = true;
@@ -298,7 +301,7 @@ final class Endpoint implements Transport {
         }
     }
 
-    /** The connection to a host, if there is one, breaks, and is made again after a pause. @return false if there was none */
+    /** Breaks the connection to a host, and redials after a pause. Returns false if there was none. */
     boolean lose(int target, String problem) {
         Lane lane = lanes[target];
         boolean connected = !closed && lane.connectedTo != null;
@@ -308,7 +311,7 @@ final class Endpoint implements Transport {
         return connected;
     }
 
-    /** The process behind a connection is gone; this end notices after a while, unless something else breaks it before. */
+    /** The peer's process has ended. This end notices after {@code noticeNs}, unless the connection breaks earlier. */
     void loseLater(Endpoint gone, long noticeNs) {
         Lane lane = lanes[gone.host.index()];
         if (lane.connectedTo != gone) {
@@ -322,7 +325,7 @@ final class Endpoint implements Transport {
         });
     }
 
-    /** True if it has a connection to the process that runs there now. */
+    /** Whether it is connected to that host's current process. */
     boolean reaches(SimHost other) {
         Endpoint end = lanes[other.index()].connectedTo;
         return end != null && !end.closed;
@@ -331,12 +334,12 @@ final class Endpoint implements Transport {
     private void failed(Lane lane, String problem) {
         lane.connectedTo = null;
         lane.connection++;
-        lane.underWay = 0;
+        lane.inFlight = 0;
         lane.held.clear();
         lane.lastArrivalNs = 0;
         lane.problem = problem;
         dial(lane);
-        ears().onUnreachable(SimHost.nameOf(lane.target));
+        requireListener().onUnreachable(SimHost.nameOf(lane.target));
     }
 
     private void dial(Lane lane) {
@@ -365,10 +368,11 @@ final class Endpoint implements Transport {
             return;
         }
         String target = SimHost.nameOf(lane.target);
-        boolean stranger = other.host.index() != lane.target;
-        HandshakeRefusedException refusal = other.judge(this, ears().handshake(target), null, stranger);
-        if (refusal == null || stranger) {
-            refusal = judge(other, other.ears().handshake(host.toString()), target, stranger);
+        boolean wrongHost = other.host.index() != lane.target;
+        HandshakeRefusedException refusal =
+                other.checkHandshake(this, requireListener().handshake(target), null, wrongHost);
+        if (refusal == null || wrongHost) {
+            refusal = checkHandshake(other, other.requireListener().handshake(host.toString()), target, wrongHost);
         }
         if (refusal != null) {
             lane.problem = String.valueOf(refusal.getMessage());
@@ -377,31 +381,32 @@ final class Endpoint implements Transport {
             return;
         }
         lane.connectedTo = other;
-        ears().onConnected(target);
+        requireListener().onConnected(target);
     }
 
     /**
-     * What the engine says to a handshake. Whoever was not called, or comes with another store than was met before, is refused by each side, whatever the other one says.
+     * Passes a handshake to the engine. Each side must by itself refuse a wrong host, or a known host with another
+     * store.
      *
-     * @return null if it accepts it
+     * @return null if the engine accepts it
      */
-    private @Nullable HandshakeRefusedException judge(
-            Endpoint from, byte[] handshake, @Nullable String called, boolean stranger) {
+    private @Nullable HandshakeRefusedException checkHandshake(
+            Endpoint from, byte[] handshake, @Nullable String called, boolean wrongHost) {
         UnsafeBuffer frame = new UnsafeBuffer(handshake);
         try {
-            ears().accept(frame, 0, handshake.length, called, null);
+            requireListener().accept(frame, 0, handshake.length, called, null);
         } catch (HandshakeRefusedException e) {
             return e;
         }
-        world.expect(!stranger, Invariant.ISOLATION, host + " takes " + from.host + " for another");
+        world.expect(!wrongHost, Invariant.ISOLATION, host + " takes " + from.host + " for another");
         world.expect(
-                host.disk().mayMeet(from.host, frame),
+                host.disk().mayAcceptHandshake(from.host, frame),
                 Invariant.ISOLATION,
                 host + " takes back " + from.host + " with another store");
         return null;
     }
 
-    private TransportListener ears() {
+    private TransportListener requireListener() {
         TransportListener present = listener;
         if (present == null) {
             throw new IllegalStateException(host + " was not started");
@@ -409,7 +414,7 @@ final class Endpoint implements Transport {
         return present;
     }
 
-    /** A frame on its way. */
+    /** A frame in flight. */
     private final class Delivery extends SimEvent {
         private final Lane lane;
         private final long connection;
@@ -434,18 +439,18 @@ final class Endpoint implements Transport {
             } else if (other.host.pausedUntilNs() > now) {
                 again(other.host.pausedUntilNs());
             } else {
-                lane.underWay--;
+                lane.inFlight--;
                 arrive(other);
             }
         }
 
-        /** A connection keeps its frames while it lasts; single messages are gone. */
+        /** With TCP semantics, frames wait until the connection times out. Otherwise Raft messages are lost. */
         private void whileCut(Link link, long now) {
             if (!world.shape().is(Setting.TCP)) {
                 if (bytes.length <= FrameCodec.TYPE_OFFSET || !isRaft(bytes)) {
-                    lose(lane.target, "cut"); // what is no Raft message is lost with its connection only
+                    lose(lane.target, "cut"); // other frames are lost only with their connection
                 } else {
-                    lane.underWay--;
+                    lane.inFlight--;
                 }
                 return;
             }
@@ -480,10 +485,10 @@ final class Endpoint implements Transport {
             boolean early = world.isJudged()
                     && isRaft(bytes)
                     && other.host.isUp()
-                    && !other.host.disk().hasMet(host);
+                    && !other.host.disk().knowsIncarnationOf(host);
             long droppedBefore = early ? other.host.droppedFrames() : 0;
             try {
-                other.ears().onFrame(host.toString(), scratch, 0, bytes.length);
+                other.requireListener().onFrame(host.toString(), scratch, 0, bytes.length);
             } catch (BadFrameException e) {
                 throw world.violated(Invariant.WELL_FORMED, "a frame of our own making is refused", e);
             }
@@ -491,7 +496,7 @@ final class Endpoint implements Transport {
                     !early || other.host.droppedFrames() > droppedBefore,
                     Invariant.ISOLATION,
                     other.host + " hears " + host + " before it has noted which store it met");
-            other.ears().onFramesEnd();
+            other.requireListener().onFramesEnd();
         }
     }
 }

@@ -12,11 +12,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the agents of one life of a host in the simulation's thread. A turn comes some time after its agent was woken: the time that a
- * thread needs to wake, that a disk needs to sync, that user code needs. Nobody is polled.
+ * Runs the agents of one process on the simulation's thread. An agent runs some time after it is woken, which models
+ * thread wake-up, fsync and user code. Agents are never polled.
  */
 final class SimAgents implements AgentRunner, InternalLimits.Source {
-    /** Turns without work and without time passing before an agent counts as spinning. */
+    /** Iterations without work or elapsed time before an agent counts as spinning. */
     private static final int MAX_SPINS = 100;
 
     private static final long LATE_NS = 100_000_000;
@@ -28,8 +28,8 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     private long lateNs = -1;
     private List<String> hanging = List.of();
 
-    /** Turns of agents that hang, which would have come. */
-    private final List<Turn> held = new ArrayList<>();
+    /** The postponed iterations of hung agents. */
+    private final List<Iteration> held = new ArrayList<>();
 
     private final InternalLimits limits;
 
@@ -57,7 +57,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         return started;
     }
 
-    /** Called between events, never in one: everything goes on meanwhile, on all hosts. */
+    /** Runs the whole simulation while it waits. Call it between events, never within one. */
     @Override
     public boolean await(CompletableFuture<?> future, long timeoutMs) {
         long untilNs = world.nowNs() + timeoutMs * 1_000_000;
@@ -70,49 +70,49 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         return future.isDone();
     }
 
-    /** For how long the log writer has owed an answer; 0 when it owes none. */
+    /** How long the log writer has had unfinished work; 0 if it has none. */
     long storeOwesNs() {
         long owed = 0;
         for (SimAgent agent : agents) {
-            if (agent.pace == Pace.DISK && agent.isOwing) {
-                owed = Math.max(owed, world.nowNs() - agent.owingSinceNs);
+            if (agent.pace == Pace.DISK && agent.hasWork) {
+                owed = Math.max(owed, world.nowNs() - agent.hasWorkSinceNs);
             }
         }
         return owed;
     }
 
-    /** When the log writer last answered what it had owed for long; negative if it never did. */
+    /** When the log writer last ran after a long delay; negative if it never did. */
     long storeWasLateNs() {
         return lateNs;
     }
 
-    /** True if every agent was stopped in order. */
+    /** Whether every agent was stopped. */
     boolean isEnded() {
         return agents.stream().allMatch(agent -> agent.stopped);
     }
 
-    /** Nothing runs any more. */
+    /** Stops running all agents. */
     void crash() {
         dead = true;
     }
 
-    /** From now on agents of these roles take no turn, as if a call that they make did not return; none to let all run. */
+    /** Hangs the agents of these roles, as if a call did not return. Pass none to resume all. */
     void hang(String... roleNames) {
         hanging = List.of(roleNames);
         held.forEach(turn -> world.at(world.nowNs(), turn));
         held.clear();
     }
 
-    /** Lets the log writer finish what it has, although nobody will hear of it. */
+    /** Lets the log writer finish its pending writes, although their completion is never reported. */
     void finishWrites() {
         for (SimAgent agent : agents) {
             if (agent.pace == Pace.DISK && agent.woken) {
-                agent.turn(false);
+                agent.runIteration(false);
             }
         }
     }
 
-    /** What an agent's turns wait for. */
+    /** The resource that delays an agent's iterations. */
     private enum Pace {
         CPU,
         DISK;
@@ -128,15 +128,18 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         private final FailureListener onFailure;
         private final Pace pace;
         private boolean woken;
-        /** Somebody has woken it since its last turn: it has something to do. After a turn with work it looks again by itself. */
-        private boolean isOwing;
+        /**
+         * Whether it was woken since its last iteration, and so has work. After an iteration with work, it runs again
+         * by itself.
+         */
+        private boolean hasWork;
 
-        private long owingSinceNs;
+        private long hasWorkSinceNs;
         private boolean stopped;
-        /** In the middle of a turn: user code takes its time, and everything goes on meanwhile. */
+        /** Whether an iteration is in progress. Other events run while its user code takes time. */
         private boolean running;
 
-        private @Nullable Turn next;
+        private @Nullable Iteration next;
         private int spins;
 
         SimAgent(EngineAgent agent, FailureListener onFailure) {
@@ -147,14 +150,14 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
 
         @Override
         public void wake() {
-            if (!isOwing) {
-                isOwing = true;
-                owingSinceNs = world.nowNs();
+            if (!hasWork) {
+                hasWork = true;
+                hasWorkSinceNs = world.nowNs();
             }
-            lookLater();
+            scheduleIteration();
         }
 
-        private void lookLater() {
+        private void scheduleIteration() {
             if (!woken) {
                 woken = true;
                 long delayNs = pace == Pace.DISK ? host.diskDelayNs() : host.cpuDelayNs();
@@ -163,22 +166,22 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         }
 
         private void schedule(long atNs, boolean timer) {
-            Turn turn = new Turn(this, timer);
+            Iteration turn = new Iteration(this, timer);
             next = turn;
             world.at(atNs, turn);
         }
 
-        void turn(boolean timer) {
+        void runIteration(boolean timer) {
             woken = false;
-            if (pace == Pace.DISK && isOwing && world.nowNs() - owingSinceNs > LATE_NS) {
+            if (pace == Pace.DISK && hasWork && world.nowNs() - hasWorkSinceNs > LATE_NS) {
                 lateNs = world.nowNs();
             }
-            isOwing = false;
+            hasWork = false;
             running = true;
             int work;
             try {
                 work = agent.doWork();
-            } catch (Throwable e) { // as the threads of a process do
+            } catch (Throwable e) { // like a real agent thread
                 stopped = true;
                 onFailure.onFailure(agent, e);
                 if (world.isJudged()) {
@@ -194,7 +197,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
             boolean missed = woken && next == null;
             woken &= !missed;
             if (work > 0 || missed) {
-                lookLater();
+                scheduleIteration();
             } else if (!woken) {
                 sleep();
             }
@@ -226,12 +229,12 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         }
     }
 
-    /** One turn of one agent, unless another has taken its place. */
-    private final class Turn extends SimEvent {
+    /** One scheduled iteration of an agent. It is skipped if a newer one has replaced it. */
+    private final class Iteration extends SimEvent {
         private final SimAgent agent;
         private final boolean timer;
 
-        Turn(SimAgent agent, boolean timer) {
+        Iteration(SimAgent agent, boolean timer) {
             this.agent = agent;
             this.timer = timer;
         }
@@ -242,7 +245,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
                 return;
             }
             if (agent.running) {
-                agent.next = null; // missed: it looks again when that turn is over
+                agent.next = null; // the agent runs again when its current iteration ends
                 return;
             }
             if (hanging.contains(agent.agent.roleName())) {
@@ -254,7 +257,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
                 return;
             }
             agent.next = null;
-            agent.turn(timer);
+            agent.runIteration(timer);
         }
     }
 }

@@ -20,10 +20,10 @@ import org.lmdbjava.EnvFlags;
  * and syncs the directory and its parents.
  */
 public final class NewEnvironment {
-    /** The file while it is being made: nothing in it counts. */
+    /** The temporary name of the file while it is being created. Its contents are ignored. */
     static final String UNFINISHED = "new.mdb";
 
-    /** LMDB writes it into the file, and takes what is asked for at the next opening. */
+    /** LMDB records it in the file, but uses the size requested at the next open. */
     private static final int MAP_BYTES = 1 << 20;
 
     private NewEnvironment() {}
@@ -42,11 +42,11 @@ public final class NewEnvironment {
         if (!Files.exists(directory.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
             make(directory, name, mode);
         }
-        flushNames(directory);
+        syncDirectories(directory);
     }
 
     private static void make(Path directory, String name, int mode) throws IOException {
-        InPlaceWrites.ask(directory);
+        InPlaceWrites.enable(directory);
         Path unfinished = directory.resolve(UNFINISHED);
         Files.deleteIfExists(unfinished);
         try (Env<DirectBuffer> env = Env.create(DirectBufferProxy.PROXY_DB)
@@ -57,15 +57,15 @@ public final class NewEnvironment {
         Files.move(unfinished, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Flushes the directory and those above it in the same file system, of which some may be as new. */
-    private static void flushNames(Path directory) throws IOException {
+    /** Syncs the directory and its ancestors in the same file system, which may be new too. */
+    private static void syncDirectories(Path directory) throws IOException {
         Path here = directory.toAbsolutePath();
         FileStore disk = Files.getFileStore(here);
         while (here != null && Files.getFileStore(here).equals(disk)) {
             try (FileChannel names = FileChannel.open(here, StandardOpenOption.READ)) {
                 names.force(true);
             } catch (AccessDeniedException e) {
-                return; // not ours, so not new; or a system that flushes names by itself
+                return; // not ours and so not new, or a system that syncs directories itself
             }
             here = here.getParent();
         }

@@ -32,9 +32,9 @@ final class StoreDirectory {
     }
 
     /**
-     * Makes the directory if it is not there, readable by its owner alone, and locks it.
+     * Creates the directory if needed, accessible only to its owner, and locks it.
      *
-     * @throws LogDbException FOREIGN or UNUSABLE, in words that say what to do
+     * @throws LogDbException FOREIGN or UNUSABLE, with the remedy in its message
      */
     static StoreDirectory open(Path path) throws LogDbException {
         try {
@@ -58,7 +58,7 @@ final class StoreDirectory {
         return path;
     }
 
-    /** Gives the lock back. */
+    /** Releases the lock. */
     void close() {
         try {
             lock.close();
@@ -74,9 +74,9 @@ final class StoreDirectory {
                 path.resolve(ReaderSlots.FILE),
                 path.resolve(LOCK),
                 path.resolve(NewEnvironment.UNFINISHED),
-                path.resolve(DiskCommitFiles.NAMES.get(0)),
-                path.resolve(DiskCommitFiles.NAMES.get(1)),
-                path.resolve(DiskCommitFiles.UNFINISHED))) {
+                path.resolve(DiskWalFiles.NAMES.get(0)),
+                path.resolve(DiskWalFiles.NAMES.get(1)),
+                path.resolve(DiskWalFiles.UNFINISHED))) {
             if (Files.isSymbolicLink(each) && !SlotsInMemory.isLink(each, SlotsInMemory.MEMORY)) {
                 throw new LogDbException(
                         Reason.UNUSABLE,

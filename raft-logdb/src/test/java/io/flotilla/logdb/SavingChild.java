@@ -20,7 +20,7 @@ import java.util.List;
 
 /**
  * A process that saves batch after batch and says on standard output which are durable: {@code saved n}. What batch n holds follows from n, so that
- * another process can tell what must be there. Arguments: its directory, the number of batches to save, after how many the store gets commit files. It goes on
+ * another process can tell what must be there. Arguments: its directory, the number of batches to save, after how many the store gets WAL files. It goes on
  * where the store ends.
  */
 final class SavingChild {
@@ -35,7 +35,7 @@ final class SavingChild {
         long end = Long.parseLong(arguments[1]);
         WalStore.Limits usual = WalStore.Limits.DEFAULT;
         WalStore.Limits limits = new WalStore.Limits(
-                Integer.parseInt(arguments[2]), usual.fileBytes(), usual.smallBytes(), usual.takenBytes());
+                Integer.parseInt(arguments[2]), usual.fileBytes(), usual.smallBytes(), usual.checkpointBytes());
         Compactor.Effort effort = new Compactor.Effort(0, 8_000);
         try (LogDb db = LmdbLogDb.open(Path.of(arguments[0]), LmdbStore.MAP_BYTES, effort, limits)) {
             for (long n = number(db) + 1; n <= end; n++) {
@@ -53,7 +53,7 @@ final class SavingChild {
         return start(prefix, directory, batches, WalStore.Limits.DEFAULT.directCommits());
     }
 
-    /** The same with commit files after so many commits. */
+    /** The same with WAL files after so many commits. */
     static Process start(List<String> prefix, Path directory, long batches, int directCommits) throws IOException {
         return start(
                 prefix,

@@ -12,11 +12,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/** Listens and lets connections in. */
+/** Listens for and accepts connections. */
 final class Acceptor {
     private Acceptor() {}
 
-    /** Begins to listen. When accepting fails (no file descriptors left) Netty pauses it for a second and goes on. */
+    /** Starts listening. If an accept fails, for example for lack of file descriptors, Netty retries after a second. */
     static ChannelFuture bind(
             InetSocketAddress address,
             TransportContext context,
@@ -47,7 +47,7 @@ final class Acceptor {
         InboundHandler handler = new InboundHandler(context, tls != null, inbound, remote);
         if (!inbound.admit(handler)) {
             context.stats.count(CloseReason.TOO_MANY);
-            context.quietLog.warn("too many connections: one from " + remote.getHostAddress() + " was refused");
+            context.rateLimitedLog.warn("too many connections: one from " + remote.getHostAddress() + " was refused");
             unwatched(channel.close());
             return;
         }
@@ -57,7 +57,7 @@ final class Acceptor {
         channel.pipeline().addLast(handler);
     }
 
-    /** Says that accepting failed, which is otherwise silent. */
+    /** Logs accept failures, which would otherwise go unnoticed. */
     private static final class AcceptErrors extends ChannelInboundHandlerAdapter {
         private final TransportContext context;
 
@@ -68,8 +68,8 @@ final class Acceptor {
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             context.stats.count(CloseReason.IO);
-            context.quietLog.warn(
-                    "accepting connections failed; retrying in one second: " + ConnectionHandler.words(cause));
+            context.rateLimitedLog.warn(
+                    "accepting connections failed; retrying in one second: " + ConnectionHandler.messageOf(cause));
             ctx.fireExceptionCaught(cause);
         }
     }

@@ -21,8 +21,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What both ends of a connection have in common: TLS first, then handshake, then frames; every failure closes this
- * connection with a counted reason and goes no further. Owned by the event loop.
+ * The logic that both ends of a connection share: TLS, then the handshake, then frames. A failure closes only this
+ * connection, and its reason is counted. Owned by the event loop.
  */
 abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements FrameAssembler.Sink {
     final TransportContext context;
@@ -34,8 +34,8 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     private boolean secured;
     private boolean accepted;
     private boolean delivered;
-    /** Something has come since this was last reset. */
-    private boolean heard;
+    /** Whether data has arrived since this flag was last reset. */
+    private boolean received;
 
     private boolean partialKnown;
     private long partialSinceNs;
@@ -47,20 +47,20 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         this.openedAtNs = context.clock.nanoTime();
     }
 
-    /** The connection is there, TLS included; the handshake may begin. */
+    /** The connection is established, including TLS, so the handshake may begin. */
     abstract void onSecured();
 
-    /** A frame came before the handshake was accepted. */
+    /** Handles a handshake or a refusal. */
     abstract void onHandshakeFrame(FrameType type, UnsafeBuffer buffer, int offset, int length)
             throws BadFrameException, HandshakeRefusedException;
 
-    /** A frame came after. */
+    /** Handles a frame after the handshake. */
     abstract void onDataFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException;
 
-    /** The connection is closed, for the reason told. */
+    /** Called once when the connection closes. */
     abstract void onClosed(CloseReason reason, String problem);
 
-    /** Who this is, for messages to people. */
+    /** Describes the connection for log messages. */
     abstract String describe();
 
     final Channel channel() {
@@ -84,7 +84,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return accepted;
     }
 
-    /** The handshake is done: frames of all kinds may come. */
+    /** Marks the handshake as accepted, which allows all frame types. */
     final void accept() {
         accepted = true;
         if (assembler != null) {
@@ -92,7 +92,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
-    /** True if the connection stays, as far as is known. */
+    /** Whether the connection is not closing. */
     @Override
     public final boolean wantsMore() {
         return closing == null;
@@ -101,13 +101,13 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     /** Closes the connection, once, and counts why. */
     final void close(CloseReason reason, String problem) {
         if (begin(reason, problem) && ctx != null) {
-            // Until TLS is done its handler keeps a connection that it is to close, and waits for a step of the
-            // handshake.
+            // Bypass the TLS handler until its handshake is done, because it would delay the close for a handshake
+            // step.
             unwatched((secured ? ctx : ctx.pipeline().firstContext()).close());
         }
     }
 
-    /** Tells the peer why, then closes. */
+    /** Sends a refusal to the peer, then closes. */
     final void refuse(Reason reason, String problem) {
         if (begin(CloseReason.HANDSHAKE_REFUSED, problem) && ctx != null) {
             ByteBuf answer = ctx.alloc().buffer().writeBytes(HandshakeCodec.encodeRefusal(reason, problem));
@@ -115,7 +115,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
-    /** Looks for a peer that is too slow. Called now and then. */
+    /** Checks the handshake and frame timeouts. Called periodically. */
     void sweep(long nowNs) {
         if (!accepted && nowNs - openedAtNs > context.handshakeTimeoutNs) {
             close(CloseReason.HANDSHAKE_TIMEOUT, "the handshake timed out");
@@ -144,7 +144,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
             if (done.isSuccess()) {
                 guarded(() -> secured(active));
             } else {
-                close(CloseReason.TLS, "TLS: " + words(done.cause()));
+                close(CloseReason.TLS, "TLS: " + messageOf(done.cause()));
             }
         }
     }
@@ -154,7 +154,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
             SslHandler handler = active.pipeline().get(SslHandler.class);
             certifiedHostId = PeerCertificate.hostId(handler.engine().getSession(), context.deployment);
         } catch (SSLPeerUnverifiedException e) {
-            refuse(Reason.CERTIFICATE, words(e));
+            refuse(Reason.CERTIFICATE, messageOf(e));
             return;
         }
         secured = true;
@@ -164,14 +164,14 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     @Override
     public final void channelRead(ChannelHandlerContext active, Object message) {
         ByteBuf in = (ByteBuf) message;
-        heard = true;
+        received = true;
         try {
             if (closing == null && assembler != null) {
                 assembler.read(in);
                 notePartial(assembler);
             }
         } catch (BadFrameException e) {
-            close(CloseReason.BAD_FRAME, words(e));
+            close(CloseReason.BAD_FRAME, messageOf(e));
         } catch (Throwable e) {
             internal(e);
         } finally {
@@ -179,10 +179,10 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
-    /** True if anything has come since this was last asked. */
-    final boolean takeHeard() {
-        boolean was = heard;
-        heard = false;
+    /** Whether data has arrived since the last call. */
+    final boolean getAndClearReceived() {
+        boolean was = received;
+        received = false;
         return was;
     }
 
@@ -211,7 +211,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         try {
             onHandshakeFrame(type, buffer, offset, length);
         } catch (HandshakeRefusedException e) {
-            refuse(e.reason(), words(e));
+            refuse(e.reason(), messageOf(e));
         }
     }
 
@@ -246,15 +246,15 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     @Override
     public final void exceptionCaught(ChannelHandlerContext active, Throwable cause) {
         if (cause instanceof SSLException || cause.getCause() instanceof SSLException) {
-            close(CloseReason.TLS, "TLS: " + words(cause));
+            close(CloseReason.TLS, "TLS: " + messageOf(cause));
         } else if (cause instanceof IOException) {
-            close(CloseReason.IO, words(cause));
+            close(CloseReason.IO, messageOf(cause));
         } else {
             internal(cause);
         }
     }
 
-    /** Runs our own code; what it throws closes this connection and nothing else. */
+    /** Runs a callback. An exception closes only this connection. */
     final void guarded(Runnable code) {
         try {
             code.run();
@@ -265,11 +265,11 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
 
     private void internal(Throwable cause) {
         if (cause instanceof OutOfMemoryError) {
-            close(CloseReason.NO_MEMORY, "out of memory: " + words(cause));
+            close(CloseReason.NO_MEMORY, "out of memory: " + messageOf(cause));
             return;
         }
         context.internalError(describe(), cause);
-        close(CloseReason.INTERNAL, "internal error: " + words(cause));
+        close(CloseReason.INTERNAL, "internal error: " + messageOf(cause));
     }
 
     private boolean begin(CloseReason reason, String problem) {
@@ -279,7 +279,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         closing = reason;
         context.stats.count(reason);
         if (context.warrantsWarning(reason)) {
-            context.quietLog.warn(describe() + ": " + problem);
+            context.rateLimitedLog.warn(describe() + ": " + problem);
         }
         try {
             onClosed(reason, problem);
@@ -289,7 +289,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return true;
     }
 
-    static String words(@Nullable Throwable cause) {
+    static String messageOf(@Nullable Throwable cause) {
         if (cause == null) {
             return "unknown";
         }

@@ -40,7 +40,7 @@ public final class NettyTransport implements Transport {
     private static final Logger LOGGER = LoggerFactory.getLogger(NettyTransport.class);
     private static final int MAX_CONNECT_TIMEOUT_MS = 5_000;
     private static final int MAX_SWEEP_MS = 1_000;
-    private static final long LOOK_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final long TLS_RELOAD_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
     private static final long CLOSE_SECONDS = 5;
     private static final long AGENT_STOP_MS = 2_000;
 
@@ -60,8 +60,8 @@ public final class NettyTransport implements Transport {
     private volatile @Nullable Channel server;
     private volatile @Nullable String listenWarning;
     private @Nullable String addressProblem;
-    /** When the TLS files were looked at last. Owned by the event loop. */
-    private long lookedNs;
+    /** When the TLS files were last checked for changes. Owned by the event loop. */
+    private long tlsCheckedNs;
 
     private boolean started;
     private boolean closed;
@@ -84,7 +84,7 @@ public final class NettyTransport implements Transport {
                 loops.isNative() ? context.limits.silenceTimeoutMs() : 0);
         this.dialler = new Dialler(options, loops, tls, resolver, context.hostId);
         this.inbound = new InboundConnections(context.limits);
-        this.lookedNs = context.clock.nanoTime();
+        this.tlsCheckedNs = context.clock.nanoTime();
     }
 
     /** Returns a factory for transports with these settings. */
@@ -92,12 +92,12 @@ public final class NettyTransport implements Transport {
         return factory(config, InetAddress::getAllByName);
     }
 
-    /** The same where names lead to what {@code resolver} says. */
+    /** As above, with a custom resolver. */
     static TransportFactory factory(NettyTransportConfig config, Dialler.Resolver resolver) {
         return factory(config, resolver, DirectMemory.ofJvm());
     }
 
-    /** The same with memory of its own. */
+    /** As above, with a separate memory budget. */
     static TransportFactory factory(NettyTransportConfig config, Dialler.Resolver resolver, DirectMemory memory) {
         return (deployment, hostId, listenAddress, clock) -> {
             NettyVersion.require();
@@ -144,11 +144,11 @@ public final class NettyTransport implements Transport {
         started = true;
         context.setListener(listener);
         ChannelFuture bound = Acceptor.bind(whereToListen(), context, options, loops, tls, inbound);
-        server = bound.channel(); // who connects at once is told the local address
+        server = bound.channel(); // set early, because a first handshake needs the local address
         if (!bound.awaitUninterruptibly().isSuccess()) {
             throw new TransportException(
                     "host " + context.hostId + " cannot listen on " + listenAddress + ": "
-                            + ConnectionHandler.words(bound.cause()),
+                            + ConnectionHandler.messageOf(bound.cause()),
                     bound.cause());
         }
         int sweepMs = Math.max(
@@ -333,8 +333,8 @@ public final class NettyTransport implements Transport {
                 changes.add(lane::close);
             }
         });
-        // Before anything dials: who is told of a connection sends on it at once. First for those who flush, then for
-        // those who send.
+        // Publish the lanes before dialling, because the listener sends as soon as it is notified of a connection.
+        // Publish the array for flush before the map for send.
         laneArray = order.toArray(new OutboundLane[0]);
         lanes = after;
         changes.forEach(loop::execute);
@@ -342,15 +342,15 @@ public final class NettyTransport implements Transport {
 
     private void sweep() {
         long now = context.clock.nanoTime();
-        if (tls != null && now - lookedNs > LOOK_NS) {
-            lookedNs = now;
-            tls.lookSoon();
+        if (tls != null && now - tlsCheckedNs > TLS_RELOAD_INTERVAL_NS) {
+            tlsCheckedNs = now;
+            tls.scheduleReload();
         }
         inbound.sweep(now);
-        inbound.endSilent(context.frameTimeoutNs, (host, silentNs) -> {
+        inbound.closeTimedOut(context.frameTimeoutNs, (host, silentNs) -> {
             OutboundLane back = lanes.get(host);
             if (back != null) {
-                back.onSilence(silentNs, now);
+                back.onKeepaliveTimeout(silentNs, now);
             }
         });
         for (OutboundLane lane : laneArray) {

@@ -1,15 +1,15 @@
 package io.flotilla.sim.check;
 
-import static io.flotilla.sim.check.Tap.commands;
-import static io.flotilla.sim.check.Tap.empty;
-import static io.flotilla.sim.check.Tap.hashOf;
+import static io.flotilla.sim.check.FactsDriver.commands;
+import static io.flotilla.sim.check.FactsDriver.empty;
+import static io.flotilla.sim.check.FactsDriver.hashOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
-/** A {@link Chain} tells any two logs apart at the first entry in which they differ, and for ever after. */
+/** Two {@link Chain}s disagree from the first entry in which their logs differ. */
 class ChainTest {
     private static final int MANY = 1_000;
 

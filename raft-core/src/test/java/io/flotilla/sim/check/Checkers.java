@@ -10,10 +10,11 @@ import io.flotilla.spi.RecoveredLog;
 import java.util.List;
 
 /**
- * All invariants, and who hears of what.
+ * Dispatches events to all checkers.
  *
- * <p>An {@link Invariant} has its class here or is checked where the fact is seen: by {@code SimStore}, {@code SimAgents} and {@code Clients}, and what holds in
- * peace by {@code Liveness} and {@code AtRest}. {@link SessionModel} makes them apply to sessions.
+ * <p>An {@link Invariant} either has a class here, or is checked where the fact is observed: in {@code SimStore},
+ * {@code SimAgents} and {@code Clients}, or during recovery in {@code Liveness} and {@code IdleCheck}. {@link
+ * SessionModel} extends the checks to sessions.
  */
 public final class Checkers {
     private final World world;
@@ -32,7 +33,7 @@ public final class Checkers {
     private final Checker.OnCall[] onCall;
     private final Checker.OnAnswer[] onAnswer;
 
-    /** All of them, fresh, for one world. */
+    /** Creates all checkers for one world. */
     public Checkers(World world) {
         this.world = world;
         List<Checker> all = List.of(
@@ -45,7 +46,7 @@ public final class Checkers {
                 new LeaderAppendOnly(),
                 new LogMatching(),
                 new OneChange(),
-                new NothingLeftOut(),
+                new SnapshotResetRule(),
                 new LeaderCompleteness(),
                 new Elected(),
                 new StateMachineSafety(),
@@ -55,9 +56,9 @@ public final class Checkers {
                 new Recovery(),
                 new Isolation(),
                 new Linearizable(),
-                new ShownStays(),
+                new MonotonicReads(),
                 new AckedIsCommitted(),
-                new Asked());
+                new CommandsWereProposed());
         onSend = those(all, Checker.OnSend.class).toArray(new Checker.OnSend[0]);
         onHardState = those(all, Checker.OnHardState.class).toArray(new Checker.OnHardState[0]);
         beforeAppend = those(all, Checker.BeforeAppend.class).toArray(new Checker.BeforeAppend[0]);
@@ -126,9 +127,9 @@ public final class Checkers {
         }
     }
 
-    void onCommit(GroupFacts group, ReplicaFacts teller, long index, long term, Chain source) {
+    void onCommit(GroupFacts group, ReplicaFacts reporter, long index, long term, Chain source) {
         for (Checker.OnCommit checker : onCommit) {
-            checker.onCommit(world, group, teller, index, term, source);
+            checker.onCommit(world, group, reporter, index, term, source);
         }
     }
 
@@ -150,14 +151,14 @@ public final class Checkers {
         }
     }
 
-    /** A client asks something. */
+    /** A client invokes an operation. */
     public void onCall(GroupFacts group, Operation operation) {
         for (Checker.OnCall checker : onCall) {
             checker.onCall(world, group, operation);
         }
     }
 
-    /** A client has its answer, or knows that none will come. */
+    /** An operation has completed, or its host has died. */
     public void onAnswer(GroupFacts group, Operation operation) {
         for (Checker.OnAnswer checker : onAnswer) {
             checker.onAnswer(world, group, operation);

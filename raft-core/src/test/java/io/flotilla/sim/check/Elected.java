@@ -3,17 +3,17 @@ package io.flotilla.sim.check;
 import io.flotilla.sim.World;
 
 /**
- * {@link Invariant#ELECTED} (thesis §3.4, §4.3): a majority of the members that the leader knew when it stood has voted for it, durably. Those were the last in its
- * log: what a leader appends is of its own term.
+ * {@link Invariant#ELECTED} (thesis §3.4, §4.3): a leader has the durable votes of a majority of the membership with
+ * which it campaigned. That is the last one in its log before the entries of its own term.
  */
 final class Elected implements Checker.OnLeader {
     @Override
     public void onLeader(World world, GroupFacts group, ReplicaFacts replica, long term) {
-        long stoodWith = replica.disk.last();
-        while (stoodWith > 0 && replica.disk.term(stoodWith) >= term) {
-            stoodWith--;
+        long lastIndexAtCampaign = replica.disk.last();
+        while (lastIndexAtCampaign > 0 && replica.disk.term(lastIndexAtCampaign) >= term) {
+            lastIndexAtCampaign--;
         }
-        Members members = group.members(replica.disk, stoodWith);
+        Members members = group.members(replica.disk, lastIndexAtCampaign);
         boolean elected = members.agree(voter -> {
             ReplicaFacts found = group.find(voter);
             return found != null && found.votes.get(term) == replica.id;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.check;
 
-import static io.flotilla.sim.check.Tap.breaks;
+import static io.flotilla.sim.check.FactsDriver.breaks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.GroupInfo;
@@ -15,12 +15,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** {@link LocalOrder}: what a replica says of itself. */
+/** {@link LocalOrder}: the status that a replica reports. */
 class LocalOrderTest {
     private static final Membership VOTERS = Membership.ofVoters(new TreeMap<>(Map.of(1L, "h3")));
     private static final LeaderInfo NOBODY = new LeaderInfo(1, 0, "", 1);
 
-    private final Tap tap = Tap.led();
+    private final FactsDriver tap = FactsDriver.led();
     private final ReplicaFacts replica = tap.group.replica(1);
 
     private static GroupInfo info(long first, long applied, long commit, long last, String status) {

@@ -1,4 +1,7 @@
-/** What goes wrong: a class or a row ({@code HostFaults}, {@code WayFaults}) for each kind of fault, all of them listed in {@link io.flotilla.sim.fault.Faults}. */
+/**
+ * The kinds of fault. Each is a class, or a constant in {@code HostFaults}, {@code LinkFaults} or {@code MemberFaults}.
+ * {@link io.flotilla.sim.fault.Faults} lists them all.
+ */
 @NullMarked
 package io.flotilla.sim.fault;
 

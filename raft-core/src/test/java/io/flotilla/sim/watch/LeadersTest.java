@@ -11,7 +11,7 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.Violation;
 import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
-import io.flotilla.sim.watch.Leaders.Patience;
+import io.flotilla.sim.watch.Leaders.Timeouts;
 import io.flotilla.sim.work.Clients;
 import io.flotilla.sim.work.KvWorkload;
 import io.flotilla.testkit.InMemoryDisk.FailedSave;
@@ -21,11 +21,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A leader that cannot lead is noticed: one that nobody can have been heard by, and one whose log store has failed, or hangs. One that leads rightly is left alone. */
+/** The checker detects a leader without a quorum or with a failed or hung log store, and accepts a healthy one. */
 class LeadersTest {
     private static final long MS = 1_000_000;
-    private static final Patience USUAL = Patience.of(Shape.plain());
-    /** The engine bears a store that hangs for longer. */
+    private static final Timeouts USUAL = Timeouts.of(Shape.plain());
+    /** Shorter than the engine's stall timeout. */
     private static final long HANGS_NS = 3_000 * MS;
 
     private final World world = World.still(Shape.plain());
@@ -50,8 +50,8 @@ class LeadersTest {
         return Objects.requireNonNull(host.node());
     }
 
-    private ThrowingCallable check(SimHost host, Patience patience) {
-        return () -> Leaders.check(world, host, nodeOf(host), patience);
+    private ThrowingCallable check(SimHost host, Timeouts timeouts) {
+        return () -> Leaders.check(world, host, nodeOf(host), timeouts);
     }
 
     private void propose(SimHost host) {
@@ -62,7 +62,7 @@ class LeadersTest {
     @Test
     void aLeaderThatIsHeardIsLeftAloneAndOneThatIsNotIsNoticed() {
         SimHost leader = leader();
-        Patience none = new Patience(1, USUAL.hangNs(), USUAL.failureNs());
+        Timeouts none = new Timeouts(1, USUAL.hangNs(), USUAL.failureNs());
         for (SimHost host : world.hosts()) {
             assertThatCode(check(host, USUAL)).doesNotThrowAnyException();
             if (host != leader) {
@@ -82,10 +82,10 @@ class LeadersTest {
         leader.disk().failNextSave(FailedSave.LOST, 60_000 * MS);
         propose(leader);
         while (leader.disk().failedNs() < 0 && world.step()) {
-            // it leads until it hears of it
+            // it leads until it notices the failure
         }
         assertThatCode(check(leader, USUAL)).doesNotThrowAnyException();
-        assertThatThrownBy(check(leader, new Patience(USUAL.silenceNs(), USUAL.hangNs(), -1)))
+        assertThatThrownBy(check(leader, new Timeouts(USUAL.silenceNs(), USUAL.hangNs(), -1)))
                 .isInstanceOf(Violation.class)
                 .hasMessageStartingWith(Invariant.NO_VAIN_WORK + ": ")
                 .hasMessageContaining(leader + " leads although its log store has failed");
@@ -94,7 +94,7 @@ class LeadersTest {
     @Test
     void aLeaderWhoseStoreHangsIsNoticedWhileOthersCouldLead() {
         SimHost leader = leader();
-        Patience less = new Patience(USUAL.silenceNs(), HANGS_NS / 2, USUAL.failureNs());
+        Timeouts less = new Timeouts(USUAL.silenceNs(), HANGS_NS / 2, USUAL.failureNs());
         leader.disk().hang(world.nowNs() + 60_000 * MS);
         propose(leader);
         world.runFor(HANGS_NS);

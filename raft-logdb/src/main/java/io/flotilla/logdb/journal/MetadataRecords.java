@@ -21,7 +21,7 @@ final class MetadataRecords {
     /** Refuses keys that are too long. */
     static void check(MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes) {
         for (int i = 0; i < writes.size(); i++) {
-            JournalLayout.smallKey(key, writes.get(i).key());
+            JournalLayout.metadataKey(key, writes.get(i).key());
         }
     }
 
@@ -31,29 +31,29 @@ final class MetadataRecords {
             throws LogDbException {
         for (int i = 0; i < writes.size(); i++) {
             WriteBatch.RecordWrite write = writes.get(i);
-            int keyLength = JournalLayout.smallKey(key, write.key());
+            int keyLength = JournalLayout.metadataKey(key, write.key());
             byte[] content = write.value();
             sum.removeValue(txn, key, keyLength, 0);
             if (content == null) {
                 txn.delete(key, keyLength);
             } else {
                 byte[] name = write.key().getBytes(StandardCharsets.UTF_8);
-                MutableDirectBuffer value = txn.put(key, keyLength, JournalLayout.SMALL_CONTENT + content.length);
+                MutableDirectBuffer value = txn.put(key, keyLength, JournalLayout.METADATA_CONTENT + content.length);
                 int crc = crc(name, content);
                 value.putInt(0, crc, LE);
-                sum.add(JournalLayout.SMALL_KEY, crc);
-                value.putBytes(JournalLayout.SMALL_CONTENT, content);
+                sum.add(JournalLayout.METADATA_KEY, crc);
+                value.putBytes(JournalLayout.METADATA_CONTENT, content);
             }
         }
     }
 
-    /** Those of {@code names} that are there, by name. */
+    /** Returns the records among {@code names} that exist. */
     static SortedMap<String, byte[]> read(
             OrderedStore.Read txn, MutableDirectBuffer key, List<String> names, String storeName)
             throws LogDbException {
         TreeMap<String, byte[]> found = new TreeMap<>();
         for (String name : names) {
-            DirectBuffer value = txn.get(key, JournalLayout.smallKey(key, name));
+            DirectBuffer value = txn.get(key, JournalLayout.metadataKey(key, name));
             if (value != null) {
                 found.put(name, content(name.getBytes(StandardCharsets.UTF_8), value, storeName));
             }
@@ -61,14 +61,18 @@ final class MetadataRecords {
         return found;
     }
 
-    /** The bytes that a value holds. @throws LogDbException if they are not those that were stored under this name */
+    /**
+     * Returns a value's content.
+     *
+     * @throws LogDbException if the checksum over name and content does not match
+     */
     static byte[] content(byte[] name, DirectBuffer value, String storeName) throws LogDbException {
         String what = "record " + new String(name, StandardCharsets.UTF_8);
-        if (value.capacity() < JournalLayout.SMALL_CONTENT) {
+        if (value.capacity() < JournalLayout.METADATA_CONTENT) {
             throw Recovery.corrupt(storeName, what, "at least 4 bytes", value.capacity());
         }
-        byte[] content = new byte[value.capacity() - JournalLayout.SMALL_CONTENT];
-        value.getBytes(JournalLayout.SMALL_CONTENT, content);
+        byte[] content = new byte[value.capacity() - JournalLayout.METADATA_CONTENT];
+        value.getBytes(JournalLayout.METADATA_CONTENT, content);
         int computed = crc(name, content);
         int stored = value.getInt(0, LE);
         if (stored != computed) {
