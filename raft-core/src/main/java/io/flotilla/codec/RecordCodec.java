@@ -148,7 +148,7 @@ public final class RecordCodec {
             body.appendLong(group.replicaId());
             body.appendLong(group.groupUid());
             body.appendByte(group.kindCode());
-            byte[] founding = MembershipCodec.encode(group.founding());
+            byte[] founding = MembershipCodec.encode(group.initialMembership());
             int at = body.reserve(founding.length);
             body.own().putBytes(at, founding);
             return GROUP;

@@ -56,7 +56,7 @@ public final class RequestCodec {
     private static final int PROPOSE = 1;
     private static final int TRANSFER = 2;
     private static final int RECONFIGURE = 3;
-    private static final int SNAPSHOT_PART = 4;
+    private static final int SNAPSHOT_CHUNK = 4;
     private static final int SNAPSHOT_WANTED = 5;
     private static final int SNAPSHOT_HELD = 6;
     private static final int RECONFIGURE_IF = 7;
@@ -75,7 +75,7 @@ public final class RequestCodec {
     private static final int PROPOSE_OK = 1;
     private static final int FAILED = 2;
     private static final int TRANSFER_OK = 3;
-    private static final int SNAPSHOT_PART_OK = 4;
+    private static final int SNAPSHOT_CHUNK_OK = 4;
     private static final int REQUEST_LENGTH = RecordWalker.HEADER_LENGTH + 3 * Long.BYTES + Integer.BYTES;
     private static final int RESPONSE_LENGTH = RecordWalker.HEADER_LENGTH + Long.BYTES;
     private static final int PROPOSE_OK_LENGTH = RESPONSE_LENGTH + 3 * Long.BYTES + Byte.BYTES;
@@ -117,7 +117,7 @@ public final class RequestCodec {
         records.wrapFrame(buffer, offset, length);
         int skipped = 0;
         while (records.next()) {
-            if (records.kind() < PROPOSE_OK || records.kind() > SNAPSHOT_PART_OK) {
+            if (records.kind() < PROPOSE_OK || records.kind() > SNAPSHOT_CHUNK_OK) {
                 skipped++;
                 continue;
             }
@@ -156,7 +156,7 @@ public final class RequestCodec {
             long expectedIndex = kind == RECONFIGURE_IF ? body.readLong() : MembershipEdit.ANY_INDEX;
             return new Reconfigure(requestId, groupId, groupUid, timeoutMs, readTarget(body), expectedIndex);
         }
-        if (kind == SNAPSHOT_PART) {
+        if (kind == SNAPSHOT_CHUNK) {
             SnapshotChunk part = new SnapshotChunk(
                     requestId,
                     groupId,
@@ -292,7 +292,7 @@ public final class RequestCodec {
             body.requireEnd();
             return new ProposeOk(requestId, index, term, value, data);
         }
-        if (kind == SNAPSHOT_PART_OK) {
+        if (kind == SNAPSHOT_CHUNK_OK) {
             return new SnapshotChunkOk(requestId, body.readBytes(body.remaining()));
         }
         HostResponse response;
@@ -424,7 +424,7 @@ public final class RequestCodec {
             frame.appendShort(text.length);
             frame.append(text, 0, text.length);
         } else if (response instanceof SnapshotChunkOk part) {
-            header(frame, length, SNAPSHOT_PART_OK);
+            header(frame, length, SNAPSHOT_CHUNK_OK);
             frame.appendLong(part.requestId());
             frame.append(part.bytes(), 0, part.bytes().length);
         } else {
@@ -458,7 +458,7 @@ public final class RequestCodec {
         } else if (request instanceof Reconfigure reconfigure) {
             return reconfigure.isConditional() ? RECONFIGURE_IF : RECONFIGURE;
         }
-        return SNAPSHOT_PART;
+        return SNAPSHOT_CHUNK;
     }
 
     private static void header(FrameBuffer frame, int length, int kind) {

@@ -41,9 +41,9 @@ public sealed interface StoredRecord {
      * A replica of this host.
      *
      * @param kindCode of its state machine, within 0..255
-     * @param founding the group's initial membership
+     * @param initialMembership the group's initial membership
      */
-    record GroupRecord(long groupId, long replicaId, long groupUid, int kindCode, Membership founding)
+    record GroupRecord(long groupId, long replicaId, long groupUid, int kindCode, Membership initialMembership)
             implements StoredRecord {}
 
     /** This host's replica was permanently removed from the group. Its id is never started again. */

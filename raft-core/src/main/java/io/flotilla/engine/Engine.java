@@ -392,7 +392,7 @@ public final class Engine {
         for (StepWorker worker : workers.all()) {
             worker.counters().load().published().forEach(all::add);
         }
-        all.add("memory_lent_bytes", memory.lentBytes());
+        all.add("memory_lent_bytes", memory.reservedBytes());
         all.add("user_work", applyPool.waiting() + readPool.waiting());
         all.publish();
         return all.published();

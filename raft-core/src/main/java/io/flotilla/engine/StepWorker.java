@@ -66,8 +66,7 @@ public final class StepWorker implements EngineAgent {
         this.periodic = new PeriodicWork(parts, peerEvents);
     }
 
-    // ---- called by any thread -
-    // --------------------------------------------------------------------------------------
+    // ---- called by any thread ---------------------------------------------------------------------------------------
 
     /** Queues a request, which then always completes. Returns false, and queues nothing, if the inbox is full. */
     public boolean offer(Request request) {
@@ -107,7 +106,7 @@ public final class StepWorker implements EngineAgent {
         return parts.counters;
     }
 
-    // ---- the iteration----------------------------------------------------------------------------------------------
+    // ---- the iteration ----------------------------------------------------------------------------------------------
 
     @Override
     public int doWork() {
@@ -245,7 +244,7 @@ public final class StepWorker implements EngineAgent {
         }
     }
 
-    // ---- shutdown---------------------------------------------------------------------------------------------------
+    // ---- shutdown ---------------------------------------------------------------------------------------------------
 
     /** The worker has crashed: disables its replicas and fails all pending requests. */
     void die(String reason, FlotillaException cause) {

@@ -84,8 +84,8 @@ public final class HostEvents implements GroupEvents {
         if (ReplicaCatalog.hasJoined(group)) {
             return new Origin(group.groupUid(), null, false);
         }
-        long emptyUid = GroupUid.of(engine.join().identity().deployment(), groupId, group.founding());
-        return new Origin(group.groupUid(), group.founding(), group.groupUid() != emptyUid);
+        long emptyUid = GroupUid.of(engine.join().identity().deployment(), groupId, group.initialMembership());
+        return new Origin(group.groupUid(), group.initialMembership(), group.groupUid() != emptyUid);
     }
 
     @Override

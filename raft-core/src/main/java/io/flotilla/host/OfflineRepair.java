@@ -68,8 +68,8 @@ public final class OfflineRepair {
                     0,
                     0,
                     0,
-                    group.founding(),
-                    group.founding(),
+                    group.initialMembership(),
+                    group.initialMembership(),
                     "its log is not in the store");
         }
         List<MembershipEntry> memberships = memberships(group, log);
@@ -91,7 +91,9 @@ public final class OfflineRepair {
             return "the local replica is quarantined: "
                     + host.record(quarantine, QuarantineRecord.class).reason();
         }
-        if (host.groupRecord(log.key().groupId()).founding().isWitness(log.key().replicaId())) {
+        if (host.groupRecord(log.key().groupId())
+                .initialMembership()
+                .isWitness(log.key().replicaId())) {
             return "its replica on this host is a witness and has no data";
         }
         if (log.terms().lastIndex() == 0) {
@@ -104,7 +106,7 @@ public final class OfflineRepair {
 
     private List<MembershipEntry> memberships(GroupRecord group, RecoveredLog log) {
         List<MembershipEntry> recorded = ReplicaCatalog.recordedMemberships(group, log, host.records);
-        return recorded.isEmpty() ? List.of(new MembershipEntry(1, 1, group.founding())) : recorded;
+        return recorded.isEmpty() ? List.of(new MembershipEntry(1, 1, group.initialMembership())) : recorded;
     }
 
     private Membership alone(long replicaId, Membership before) {

@@ -70,7 +70,7 @@ public final class ReplicaCatalog {
         }
 
         boolean isWitness() {
-            return group.founding().isWitness(group.replicaId());
+            return group.initialMembership().isWitness(group.replicaId());
         }
     }
 
@@ -91,7 +91,7 @@ public final class ReplicaCatalog {
         records.forEach((key, bytes) -> {
             if (RecordKeys.isGroupKey(key)) {
                 GroupRecord read = HostIdentity.decode(key, bytes, GroupRecord.class);
-                Membership shared = initial(read.founding()).get(0).membership();
+                Membership shared = initial(read.initialMembership()).get(0).membership();
                 Entry entry = new Entry(
                         new GroupRecord(read.groupId(), read.replicaId(), read.groupUid(), read.kindCode(), shared));
                 load(entry, records);
@@ -138,7 +138,7 @@ public final class ReplicaCatalog {
                 log.hardState(),
                 log.terms(),
                 log.lastWriteId(),
-                recorded.isEmpty() ? initial(group.founding()) : recorded,
+                recorded.isEmpty() ? initial(group.initialMembership()) : recorded,
                 0);
     }
 
@@ -147,7 +147,7 @@ public final class ReplicaCatalog {
             GroupRecord group, RecoveredLog log, Map<String, byte[]> records) {
         MembershipsRecord record = read(records, RecordKeys.membershipsKey(group.groupId()), MembershipsRecord.class);
         if (record == null) {
-            return hasJoined(group) ? List.of(new MembershipEntry(0, 0, group.founding())) : List.of();
+            return hasJoined(group) ? List.of(new MembershipEntry(0, 0, group.initialMembership())) : List.of();
         }
         if (record.groupUid() != group.groupUid()) {
             return List.of();
@@ -160,7 +160,7 @@ public final class ReplicaCatalog {
 
     /** Whether the replica was added to a running group, as opposed to being an initial member. */
     static boolean hasJoined(GroupRecord record) {
-        return !record.founding().voters().containsKey(record.replicaId());
+        return !record.initialMembership().voters().containsKey(record.replicaId());
     }
 
     /** Returns an initial membership as entry 1 of term 1. */

@@ -123,9 +123,9 @@ public final class ReplicaStarter {
                     "group " + group.groupId() + " already has a replica on this host; import under another group id");
         }
         GroupRecord record = prepared.entry.group;
-        engine.addresses().onMembership(record.founding());
+        engine.addresses().onMembership(record.initialMembership());
         if (!ReplicaCatalog.hasJoined(record)) {
-            engine.onBootstrapped(otherHosts(record.founding()));
+            engine.onBootstrapped(otherHosts(record.initialMembership()));
         }
         return prepared;
     }
@@ -155,7 +155,7 @@ public final class ReplicaStarter {
                 imported.hardState(),
                 new TermRuns(snapshot.index(), snapshot.term()),
                 first.writeId(),
-                catalog.initial(entry.group.founding()),
+                catalog.initial(entry.group.initialMembership()),
                 snapshot.index());
         return prepared(entry, handle(group, entry.group, machine), state, first);
     }
@@ -203,7 +203,7 @@ public final class ReplicaStarter {
         return group.founders() != null
                 && (entry == null
                         || ReplicaCatalog.hasJoined(entry.group)
-                        || entry.group.founding().equals(group.foundingMembership()));
+                        || entry.group.initialMembership().equals(group.foundingMembership()));
     }
 
     /** Rejects initial members whose host id no host can have. */
@@ -295,9 +295,9 @@ public final class ReplicaStarter {
             throw new FlotillaException.InvalidRequest(which + "with a state machine of kind "
                     + StateMachineKind.ofCode(record.kindCode()) + ", but was started with " + kind);
         }
-        if (group.founders() != null && !group.foundingMembership().equals(record.founding())) {
+        if (group.founders() != null && !group.foundingMembership().equals(record.initialMembership())) {
             throw new FlotillaException.InvalidRequest(which + "with initial members "
-                    + record.founding().voters() + ", but was started with " + group.founders());
+                    + record.initialMembership().voters() + ", but was started with " + group.founders());
         }
     }
 
@@ -360,7 +360,7 @@ public final class ReplicaStarter {
                 machines.open(before.key(), entry.isWitness() ? WitnessMachine.FACTORY : factory, entry.snapshot, stop);
         // A handle takes from its first membership whether it is a witness, and the installed one may predate this
         // replica.
-        Membership known = entry.isWitness() ? entry.group.founding() : before.membership();
+        Membership known = entry.isWitness() ? entry.group.initialMembership() : before.membership();
         ReplicaHandle handle =
                 new ReplicaHandle(before.config(), before.groupUid(), before.worker(), known, machine, engine.memory());
         return prepared(entry, handle, next.withAppliedIndex(machine.appliedIndex()), null);
@@ -371,7 +371,7 @@ public final class ReplicaStarter {
                 group.withoutFounders().withReplicaId(record.replicaId()),
                 record.groupUid(),
                 engine.workers().numberOf(group.groupId()),
-                record.founding(),
+                record.initialMembership(),
                 machine,
                 engine.memory());
     }
@@ -413,7 +413,7 @@ public final class ReplicaStarter {
         boolean waits = !ReplicaCatalog.hasJoined(entry.group)
                 && engine.incarnations().initialStores().storeOf(groupId, config.hostId()) == 0
                 && state.memberships().get(state.memberships().size() - 1).index() <= 1;
-        List<String> waitFor = waits ? otherHosts(entry.group.founding()) : List.of();
+        List<String> waitFor = waits ? otherHosts(entry.group.initialMembership()) : List.of();
         return new Prepared(entry, new Control.Start(handle, state, firstWrite, records, waitFor, null));
     }
 

@@ -7,18 +7,18 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class MemoryBudget {
     private final long limitBytes;
-    private final AtomicLong lentBytes = new AtomicLong();
+    private final AtomicLong reservedBytes = new AtomicLong();
 
     public MemoryBudget(long limitBytes) {
         this.limitBytes = limitBytes;
     }
 
     /** Reserves {@code bytes}. Returns false, and reserves nothing, if that would exceed the limit. */
-    public boolean take(long bytes) {
+    public boolean tryReserve(long bytes) {
         // Adding first and then undoing would make concurrent reservations fail needlessly.
-        long before = lentBytes.get();
+        long before = reservedBytes.get();
         while (before + bytes <= limitBytes) {
-            long found = lentBytes.compareAndExchange(before, before + bytes);
+            long found = reservedBytes.compareAndExchange(before, before + bytes);
             if (found == before) {
                 return true;
             }
@@ -28,13 +28,13 @@ public final class MemoryBudget {
     }
 
     /** Releases a reservation. */
-    public void give(long bytes) {
-        lentBytes.addAndGet(-bytes);
+    public void release(long bytes) {
+        reservedBytes.addAndGet(-bytes);
     }
 
     /** The bytes that are reserved now. */
-    public long lentBytes() {
-        return lentBytes.get();
+    public long reservedBytes() {
+        return reservedBytes.get();
     }
 
     public long limitBytes() {

@@ -30,7 +30,7 @@ public final class Update {
              * The group is in joint consensus, the last membership is not committed, or a leadership transfer is in
              * progress.
              */
-            UNDER_WAY,
+            IN_PROGRESS,
             /** The target has no voter. */
             NO_VOTER
         }

@@ -57,7 +57,7 @@ final class MembershipChange {
 
     private ChangeRefused.@Nullable Reason refusal(LocalInput.Reconfigure input, Membership now) {
         if (!isSettled() || now.isJoint() || raft.transferTarget() != 0) {
-            return ChangeRefused.Reason.UNDER_WAY;
+            return ChangeRefused.Reason.IN_PROGRESS;
         }
         boolean anyVoter = input.target().values().stream().anyMatch(spec -> spec.role() == MemberRole.VOTER);
         return anyVoter ? null : ChangeRefused.Reason.NO_VOTER;

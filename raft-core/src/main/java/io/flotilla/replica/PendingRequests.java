@@ -211,7 +211,7 @@ final class PendingRequests {
         changes.add(request);
     }
 
-    // ---- processing-------------------------------------------------------------------------------------------------
+    // ---- processing -------------------------------------------------------------------------------------------------
 
     /** Submits the queued reads under one read id, and the proposals in blocks. Returns false if there were none. */
     boolean submit(long nowNs) {

@@ -90,8 +90,8 @@ public final class ProposalLimit implements MemoryLimit {
 
     /** Beyond its first proposal, a group gets at most half of what the others leave, so that a slow one cannot block them. */
     private boolean take(long held, long count) {
-        long freeAfter = (memory.limitBytes() - memory.lentBytes()) / PORTION_BYTES - count;
-        boolean lent = (held == 0 || held + count <= freeAfter) && memory.take(count * PORTION_BYTES);
+        long freeAfter = (memory.limitBytes() - memory.reservedBytes()) / PORTION_BYTES - count;
+        boolean lent = (held == 0 || held + count <= freeAfter) && memory.tryReserve(count * PORTION_BYTES);
         if (lent) {
             state.addAndGet(count * ONE_PORTION);
         }
@@ -103,7 +103,7 @@ public final class ProposalLimit implements MemoryLimit {
         long kept = kept(before);
         while (kept < before / ONE_PORTION) {
             if (state.compareAndSet(before, (kept * ONE_PORTION) | (before & BYTES_MASK))) {
-                memory.give((before / ONE_PORTION - kept) * PORTION_BYTES);
+                memory.release((before / ONE_PORTION - kept) * PORTION_BYTES);
                 return;
             }
             before = state.get();

@@ -135,8 +135,7 @@ public final class Replica extends Scheduled {
         return hostOf(raft.leaderId());
     }
 
-    // ---- inputs ------
-    // -----------------------------------------------------------------------------------------------
+    // ---- inputs -----------------------------------------------------------------------------------------------------
 
     /**
      * Whether {@code message} is for this replica and comes from the host of its sender. An unknown sender may have
@@ -251,7 +250,7 @@ public final class Replica extends Scheduled {
         }
     }
 
-    // ---- processing-------------------------------------------------------------------------------------------------
+    // ---- processing -------------------------------------------------------------------------------------------------
 
     /** Submits the queued requests, handles the resulting update, feeds the state machine, and publishes the status. */
     public void process(long nowNs) {
@@ -407,7 +406,7 @@ public final class Replica extends Scheduled {
         snapshots.failAll(cause);
     }
 
-    // ---- failure and status ------- ---------------------------------------------------------------------------------
+    // ---- failure and status -----------------------------------------------------------------------------------------
 
     /**
      * Quarantines this replica: records the reason durably, and fails its requests. It no longer votes or
@@ -447,7 +446,7 @@ public final class Replica extends Scheduled {
         }
     }
 
-    // ---- background work and compaction ------------------- ---------------------------------------------------------
+    // ---- background work and compaction -----------------------------------------------------------------------------
 
     /** Whether another thread is working for this replica. It cannot be released until that ends. */
     public boolean isBusy() {
@@ -521,8 +520,7 @@ public final class Replica extends Scheduled {
         return snapshots.compactionIndex(covered, services.allPeersSupportSnapshotTransfer());
     }
 
-    // ---- scheduling ---------
-    // ----------------------------------------------------------------------------------------
+    // ---- scheduling -------------------------------------------------------------------------------------------------
 
     /** Marks the replica as having work in this iteration; false if it was already marked, or is retired. */
     public boolean touch() {

@@ -148,7 +148,7 @@ public final class ReplicaHandle {
         long used = limit.bytes();
         String reached = used + Limits.MAX_PAYLOAD_BYTES > config.maxUncommittedBytes()
                 ? "the limit of the group is " + config.maxUncommittedBytes()
-                : "all groups of this host together have " + memory.lentBytes() + ", and the limit of the host is "
+                : "all groups of this host together have " + memory.reservedBytes() + ", and the limit of the host is "
                         + memory.limitBytes() + "; a group gets at most half of what the others leave";
         return new FlotillaException.Busy(
                 "group " + config.groupId() + " has " + used + " bytes of proposals in flight; " + reached);

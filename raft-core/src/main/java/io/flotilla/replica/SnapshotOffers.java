@@ -132,7 +132,7 @@ public final class SnapshotOffers {
         return index >= raft.firstIndex() - 1;
     }
 
-    // ---- snapshots of other members---------------------------------------------------------------------------------
+    // ---- snapshots of other members ---------------------------------------------------------------------------------
 
     private void offerPeerSnapshot(long member, String host, long nowNs) {
         SnapshotHeld known = held;

@@ -172,8 +172,7 @@ public final class Snapshots {
         all.clear();
     }
 
-    // ---- taking snapshots -
-    // ------------------------------------------------------------------------------------------
+    // ---- taking snapshots -------------------------------------------------------------------------------------------
 
     /** Counts applied blocks. */
     void onApplied(int count) {

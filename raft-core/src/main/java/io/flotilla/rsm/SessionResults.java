@@ -92,10 +92,10 @@ final class SessionResults {
             return true;
         }
         synchronized (this) {
-            if (closed || (wanted > chargedBytes && !memory.take(wanted - chargedBytes))) {
+            if (closed || (wanted > chargedBytes && !memory.tryReserve(wanted - chargedBytes))) {
                 return false;
             }
-            memory.give(Math.max(0, chargedBytes - wanted));
+            memory.release(Math.max(0, chargedBytes - wanted));
             chargedBytes = wanted;
             return true;
         }
@@ -111,7 +111,7 @@ final class SessionResults {
 
     /** Called before the replica sleeps. Sleeping replicas keep at most half of the host's memory from the others. */
     void shrink() {
-        if (chargedBytes > 0 && memory.lentBytes() > memory.limitBytes() / 2) {
+        if (chargedBytes > 0 && memory.reservedBytes() > memory.limitBytes() / 2) {
             removeIf(i -> rowData[i] != null && dataBytes > OWN_DATA_BYTES);
             charge(dataBytes);
         }
@@ -120,7 +120,7 @@ final class SessionResults {
     /** Returns the memory to the host. Any thread. */
     synchronized void close() {
         closed = true;
-        memory.give(chargedBytes);
+        memory.release(chargedBytes);
         chargedBytes = 0;
     }
 

@@ -67,14 +67,14 @@ class RequestRouterTest {
 
     private void assertNothingHeld() {
         assertThat(router.isEmpty()).isTrue();
-        assertThat(memory.lentBytes()).isZero();
+        assertThat(memory.reservedBytes()).isZero();
     }
 
     @Test
     void responseCountsOnlyFromTheHostThatWasAsked() {
         respond(requestId, "h3", 7);
         assertThat(proposal).isNotDone();
-        assertThat(memory.lentBytes()).isPositive();
+        assertThat(memory.reservedBytes()).isPositive();
         respond(requestId, "h2", 8);
         respond(requestId, "h2", 9);
         assertThat(proposal).isCompletedWithValue(new ProposalResult(5, 1, 8, null));

@@ -17,19 +17,19 @@ public class MemoryBudgetLincheckTest {
     /** Asks for some. */
     @Operation
     public boolean take(@Param(name = "bytes") int bytes) {
-        return budget.take(bytes);
+        return budget.tryReserve(bytes);
     }
 
     /** Gives some back, as often as not what was never taken: the arithmetic must hold all the same. */
     @Operation
     public void give(@Param(name = "bytes") int bytes) {
-        budget.give(bytes);
+        budget.release(bytes);
     }
 
     /** What is lent now. */
     @Operation
     public long lent() {
-        return budget.lentBytes();
+        return budget.reservedBytes();
     }
 
     @Test

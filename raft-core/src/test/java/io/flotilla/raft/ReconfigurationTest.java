@@ -208,7 +208,7 @@ class ReconfigurationTest {
         assertThat(leader.raft().lastIndex()).as("nothing in the log").isEqualTo(last);
         leader.raft().step(new LocalInput.Reconfigure(voters(1, 2, 3, 4), stores(1, 2, 3)), cluster.nowNs());
         leader.raft().step(new LocalInput.Reconfigure(voters(1, 2), stores(1, 2, 3)), cluster.nowNs());
-        assertThat(refusal(leader)).isEqualTo(Reason.UNDER_WAY);
+        assertThat(refusal(leader)).isEqualTo(Reason.IN_PROGRESS);
     }
 
     /** A learner never stands, and so it asks nobody for anything: it must find out all the same. */

@@ -15,20 +15,20 @@ class ProposalLimitTest {
     @Test
     void borrowsWholePortionsAndGivesThemBackWhenNothingIsUnderWay() {
         assertThat(limit.admit(1)).isTrue();
-        assertThat(memory.lentBytes()).isEqualTo(PORTION_BYTES);
+        assertThat(memory.reservedBytes()).isEqualTo(PORTION_BYTES);
         assertThat(limit.admit(PORTION_BYTES)).isTrue();
-        assertThat(memory.lentBytes()).isEqualTo(2 * PORTION_BYTES);
+        assertThat(memory.reservedBytes()).isEqualTo(2 * PORTION_BYTES);
         limit.release(PORTION_BYTES);
-        assertThat(memory.lentBytes()).as("near what is used, it is kept").isEqualTo(2 * PORTION_BYTES);
+        assertThat(memory.reservedBytes()).as("near what is used, it is kept").isEqualTo(2 * PORTION_BYTES);
         limit.release(1);
-        assertThat(memory.lentBytes()).isZero();
+        assertThat(memory.reservedBytes()).isZero();
     }
 
     @Test
     void givesBackWhatIsFarMoreThanItNeeds() {
         assertThat(limit.admit(3 * PORTION_BYTES)).isTrue();
         limit.release(3 * PORTION_BYTES - 1);
-        assertThat(memory.lentBytes()).isEqualTo(PORTION_BYTES);
+        assertThat(memory.reservedBytes()).isEqualTo(PORTION_BYTES);
     }
 
     @Test
@@ -46,18 +46,18 @@ class ProposalLimitTest {
         assertThat(limit.admit(PORTION_BYTES + 1)).isFalse();
         assertThat(limit.bytes()).isZero();
         assertThat(limit.admit(PORTION_BYTES)).isTrue();
-        assertThat(memory.lentBytes()).isEqualTo(4 * PORTION_BYTES);
+        assertThat(memory.reservedBytes()).isEqualTo(4 * PORTION_BYTES);
     }
 
     @Test
     void whoIsRetiredAdmitsNothingAndHoldsNothing() {
         assertThat(limit.admit(10)).isTrue();
         limit.retire();
-        assertThat(memory.lentBytes()).isZero();
+        assertThat(memory.reservedBytes()).isZero();
         assertThat(limit.admit(1)).isFalse();
         limit.release(10);
         assertThat(limit.bytes()).isZero();
-        assertThat(memory.lentBytes()).isZero();
+        assertThat(memory.reservedBytes()).isZero();
     }
 
     @Test

@@ -50,7 +50,7 @@ class SessionResultsTest {
     @Test
     void keepsSmallResultsButNoLargeOnesWhileTheHostHasNoMemory() {
         long session = open();
-        assertTrue(memory.take(memory.limitBytes()));
+        assertTrue(memory.tryReserve(memory.limitBytes()));
         run(session, 1, 1, new byte[100]);
         run(session, 2, 1, new byte[100_000]);
         assertNotNull(results.find(session, 1));
@@ -61,7 +61,7 @@ class SessionResultsTest {
     void newResultReplacesAnOlderOneWhileTheHostHasNoMemory() {
         long session = open();
         run(session, 1, 1, new byte[100_000]);
-        assertTrue(memory.take(memory.limitBytes() - memory.lentBytes()));
+        assertTrue(memory.tryReserve(memory.limitBytes() - memory.reservedBytes()));
         run(session, 2, 1, new byte[100_000]);
         assertNull(results.find(session, 1));
         assertNotNull(results.find(session, 2));
@@ -74,10 +74,10 @@ class SessionResultsTest {
         results.shrink();
         assertNotNull(results.find(session, 1));
 
-        assertTrue(memory.take(memory.limitBytes() / 2));
+        assertTrue(memory.tryReserve(memory.limitBytes() / 2));
         results.shrink();
         assertNull(results.find(session, 1));
-        assertEquals(memory.limitBytes() / 2, memory.lentBytes());
+        assertEquals(memory.limitBytes() / 2, memory.reservedBytes());
     }
 
     @Test
@@ -86,7 +86,7 @@ class SessionResultsTest {
         run(session, 1, 1, new byte[100_000]);
         results.close();
         run(session, 2, 1, new byte[100_000]);
-        assertEquals(0, memory.lentBytes());
+        assertEquals(0, memory.reservedBytes());
     }
 
     @Test

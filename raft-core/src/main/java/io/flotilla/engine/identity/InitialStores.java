@@ -51,13 +51,13 @@ public final class InitialStores {
     /** Binds a new initial member. Returns the record to write with its first entry, or null if it needs none. */
     public @Nullable RecordWrite bind(GroupRecord group, KnownStores known) {
         Map<String, Long> stores = new TreeMap<>();
-        for (Member member : group.founding().members().values()) {
+        for (Member member : group.initialMembership().members().values()) {
             if (known.isLost(member)) {
                 stores.put(member.hostId(), known.latest().get(member.hostId()));
             }
         }
         forget(group.groupId());
-        return stores.isEmpty() ? null : put(group.groupId(), group.groupUid(), group.founding(), stores);
+        return stores.isEmpty() ? null : put(group.groupId(), group.groupUid(), group.initialMembership(), stores);
     }
 
     /** Records that the other initial members have accepted this host's store, and returns the record to write. */

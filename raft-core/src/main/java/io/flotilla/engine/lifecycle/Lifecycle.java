@@ -332,7 +332,7 @@ public final class Lifecycle {
         return voters.get(first) == handle.config().replicaId();
     }
 
-    // ---- snapshot installation --------------- ----------------------------------------------------------------------
+    // ---- snapshot installation --------------------------------------------------------------------------------------
 
     public SnapshotInstaller installs() {
         return installs;

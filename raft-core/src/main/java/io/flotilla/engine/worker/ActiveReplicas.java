@@ -103,8 +103,7 @@ public final class ActiveReplicas {
         return policy;
     }
 
-    // ---- the set of replicas
-    // --------------------------------------------------------------------------------------------
+    // ---- the set of replicas ----------------------------------------------------------------------------------------
 
     public void add(Replica replica) {
         byGroup.put(replica.key().groupId(), replica);
@@ -220,8 +219,7 @@ public final class ActiveReplicas {
         return byGroup.get(replica.key().groupId()) == replica;
     }
 
-    // ---- processing --
-    // -----------------------------------------------------------------------------------------------
+    // ---- processing -------------------------------------------------------------------------------------------------
 
     /** Gives a local input to a replica, which is processed at the end of the iteration. */
     public void input(Replica replica, LocalInput input) {

@@ -59,7 +59,7 @@ public final class Inbox {
         worker.wake();
     }
 
-    // ---- called by any thread---------------------------------------------------------------------------------------
+    // ---- called by any thread ---------------------------------------------------------------------------------------
 
     /** Queues a request, which then always completes. Returns false, and queues nothing, if the queue is full. */
     public boolean offer(Request request) {
@@ -108,18 +108,18 @@ public final class Inbox {
      * afterwards.
      */
     public boolean offer(InboundBatch batch) {
-        if ((batch.hasAppends() && networkBytes.lentBytes() + batch.bytes > maxAppendBytes)
-                || !networkBytes.take(batch.bytes)) {
+        if ((batch.hasAppends() && networkBytes.reservedBytes() + batch.bytes > maxAppendBytes)
+                || !networkBytes.tryReserve(batch.bytes)) {
             return false;
         }
         boolean taken = network.offer(batch);
         if (!taken) {
-            networkBytes.give(batch.bytes);
+            networkBytes.release(batch.bytes);
         }
         return taken;
     }
 
-    // ---- called by the worker---------------------------------------------------------------------------------------
+    // ---- called by the worker ---------------------------------------------------------------------------------------
 
     /** The next event; null if there is none. The other {@code take} methods work alike. */
     public @Nullable WorkerEvent takeEvent() {
@@ -133,7 +133,7 @@ public final class Inbox {
     public @Nullable InboundBatch takeFrame() {
         InboundBatch batch = network.poll();
         if (batch != null) {
-            networkBytes.give(batch.bytes);
+            networkBytes.release(batch.bytes);
         }
         return batch;
     }
@@ -151,10 +151,10 @@ public final class Inbox {
 
     /** The total length of the queued frames. */
     public long frameBytes() {
-        return networkBytes.lentBytes();
+        return networkBytes.reservedBytes();
     }
 
-    // ---- shutdown---------------------------------------------------------------------------------------------------
+    // ---- shutdown ---------------------------------------------------------------------------------------------------
 
     /** The worker has stopped: fails all queued and later requests with {@code cause}. */
     public void end(FlotillaException cause) {

@@ -88,10 +88,10 @@ final class ObservedStore implements LogDb {
         if (record instanceof StoredRecord.GroupRecord created) {
             Copies copies = cluster.group(created.groupId()).copies;
             Copies.Copy copy = new Copies.Copy(
-                    host.id, created.replicaId(), created.founding().isWitness(created.replicaId()));
+                    host.id, created.replicaId(), created.initialMembership().isWitness(created.replicaId()));
             copies.add(copy);
-            if (created.founding().voters().containsKey(created.replicaId())) {
-                copies.onMemberships(copy, List.of(new MembershipEntry(1, 1, created.founding())));
+            if (created.initialMembership().voters().containsKey(created.replicaId())) {
+                copies.onMemberships(copy, List.of(new MembershipEntry(1, 1, created.initialMembership())));
             }
         } else if (record instanceof StoredRecord.MembershipsRecord changed) {
             cluster.group(changed.groupId()).copies.onMemberships(copy(changed.groupId()), changed.entries());

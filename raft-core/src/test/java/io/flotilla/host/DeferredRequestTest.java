@@ -16,7 +16,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** Who asks before there is a leader waits for one, and nothing is done twice. */
-class EarlyCallerTest {
+class DeferredRequestTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     @Test

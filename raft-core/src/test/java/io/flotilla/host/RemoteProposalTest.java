@@ -23,7 +23,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** A host without a replica of a group passes proposals on to one that has it. */
-class DistantProposalTest {
+class RemoteProposalTest {
     private final Stage stage = new Stage(4, 81, EngineConfig.DEFAULT.withApplyWithStep(true));
     private final SimGroups sim = new SimGroups(stage, 1);
 
