@@ -311,8 +311,8 @@ public final class NodeHostConfig {
         }
 
         /** Sets the listener for changes of leaders, replicas, connections and disk space; null for none. */
-        public Builder listener(@Nullable HostListener told) {
-            listener = told;
+        public Builder listener(@Nullable HostListener newListener) {
+            listener = newListener;
             return this;
         }
 
@@ -371,7 +371,7 @@ public final class NodeHostConfig {
             return new NodeHostConfig(copy());
         }
 
-        /** What is built does not change when its builder is used again. */
+        /** A built configuration does not change when its builder is used again. */
         private Builder copy() {
             Builder copy = new Builder(deployment, hostId, directory, logDb, transport);
             copy.listenAddress = listenAddress;

@@ -59,20 +59,20 @@ public final class BootstrapConflicts {
             tell(ours, fromHost, true);
         }
         Membership members = ours.membership();
-        String words = "host " + fromHost + " has a conflicting group " + other.groupId() + ", with members "
+        String message = "host " + fromHost + " has a conflicting group " + other.groupId() + ", with members "
                 + other.membership().voters() + " where this host has " + members.voters()
                 + ": they were bootstrapped with different members, and one must be discarded";
         if (logged.add(other.groupId())) {
-            LOG.error("{}", words);
+            LOG.error("{}", message);
         }
         boolean isKnown = members.all().containsValue(fromHost);
         Replica running = groups.find(other.groupId());
         if (running == null) {
-            ours.publishRole("waiting", "waiting: " + words);
+            ours.publishRole("waiting", "waiting: " + message);
         } else if (!hasCommands(ours) && (other.hasCommands() || !isKnown)) {
-            running.disable(words, null);
+            running.disable(message, null);
         } else {
-            running.overrideStatus(words);
+            running.overrideStatus(message);
         }
     }
 

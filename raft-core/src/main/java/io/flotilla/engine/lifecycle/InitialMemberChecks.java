@@ -101,7 +101,7 @@ public final class InitialMemberChecks {
                 return;
             }
             if (!query.started() && member != null && member.storeIncarnation() != 0) {
-                groups.touch(replica); // its store is on record, so a leader that is awake invites it
+                groups.touch(replica); // its store is recorded, so a leader that is awake invites it
                 return;
             }
         }

@@ -22,7 +22,7 @@ public final class Download {
 
     private SnapshotOffer offer;
     private String fromHost;
-    private boolean underWay = true;
+    private boolean inFlight = true;
     private boolean spoiled;
     /** Whether a chunk has arrived in this attempt. */
     private boolean progressed;
@@ -65,20 +65,20 @@ public final class Download {
 
     /** Whether a chunk is being fetched or stored. */
     public boolean isInFlight() {
-        return underWay;
+        return inFlight;
     }
 
     /** Continues from the last stored chunk. */
     public void resume(SnapshotOffer next, String from) {
         offer = next;
         fromHost = from;
-        underWay = true;
+        inFlight = true;
     }
 
     /** Pauses until the next offer. A damaged transfer then starts from the beginning. */
     public void pause(boolean isSpoiled, long nowNs) {
         spoiled = isSpoiled;
-        underWay = false;
+        inFlight = false;
         pausedSinceNs = nowNs;
         failures = progressed && !spoiled ? 1 : failures + 1;
         progressed = false;
@@ -96,7 +96,7 @@ public final class Download {
 
     /** How long the transfer has been paused. */
     public long pausedForNs(long nowNs) {
-        return underWay ? 0 : nowNs - pausedSinceNs;
+        return inFlight ? 0 : nowNs - pausedSinceNs;
     }
 
     /** Deletes the file of an abandoned transfer. Runs on a file I/O thread. */

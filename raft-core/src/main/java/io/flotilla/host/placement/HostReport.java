@@ -27,7 +27,7 @@ import java.util.TreeMap;
 
 /**
  * What one host reports about its replicas. It is fetched in pages, each a flag, then rows that start with a 1, then a 0
- * and whether more pages follow. The last page ends with the host's problems. Release {@code a30804b1} neither writes nor
+ * and whether more pages follow. The last page ends with the host's problems. Release 0.3 neither writes nor
  * reads that part.
  */
 final class HostReport {
