@@ -46,7 +46,7 @@ public record Handshake(
     /** Feature: answers {@link HostMessage.LeaderLookup} for hosts that have no replica of a group. */
     public static final long LEADER_LOOKUP = 4;
 
-    // Bit 8 is retired and must not be reused: release a3cde04 sends shared ReadIndex rounds to hosts that set it.
+    // Bit 8 is retired and must not be reused: release 0.2 sends shared ReadIndex rounds to hosts that set it.
 
     /** Feature: checks the expected membership index of a {@link HostRequest.Reconfigure}. */
     public static final long EXPECTED_MEMBERSHIP = 16;

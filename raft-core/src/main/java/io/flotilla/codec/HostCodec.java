@@ -36,7 +36,7 @@ public final class HostCodec {
     private static final int REMOVAL_QUERY = 5;
     private static final int LEADER_LOOKUP = 6;
     private static final int LEADER_LOOKUP_RESPONSE = 7;
-    // Kinds 8 and 9 are retired (shared ReadIndex rounds of release a3cde04).
+    // Kinds 8 and 9 are retired (shared ReadIndex rounds of release 0.2).
     private static final int DESTROYED = 10;
     private static final int DRAINING = 11;
     private static final int LEADER_COUNT = 12;

@@ -40,7 +40,7 @@ public final class MembershipCodec {
     /** The version that adds addresses, store incarnations and target roles. */
     public static final int DETAILED_VERSION = 2;
 
-    /** The version of groups that use optional features. Release a3cde04 cannot read it. */
+    /** The version of groups that use optional features. Release 0.2 cannot read it. */
     public static final int FEATURES_VERSION = 3;
 
     /** The limit for both configurations of a joint membership together. */

@@ -21,7 +21,7 @@ public final class Limits {
 
     /**
      * The maximum payload of a session command in bytes. Leaves room for a header, such as a condition, around the largest
-     * plain payload. Hosts of release {@code a30804b1} replicate and apply such commands, but cannot be asked to propose
+     * plain payload. Hosts of release 0.3 replicate and apply such commands, but cannot be asked to propose
      * more than {@link #MAX_PAYLOAD_BYTES}.
      */
     public static final int MAX_SESSION_PAYLOAD_BYTES = MAX_PAYLOAD_BYTES + 64;

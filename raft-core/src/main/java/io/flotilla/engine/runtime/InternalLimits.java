@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param manyAwake the awake replicas of a step worker above which it maintains them less often and runs them in batches
  * @param logBlocks the log blocks that the awake in-memory groups of a host share before they take snapshots
  * @param maxLogBytes a further limit on {@link MemoryShares#logEntries}
- * @param support whether awake groups may rely on pulses; without it, a host behaves like release {@code a30804b1}
+ * @param support whether awake groups may rely on pulses; without it, a host behaves like release 0.3
  */
 public record InternalLimits(
         int maxMessageBytes,
