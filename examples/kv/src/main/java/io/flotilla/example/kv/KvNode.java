@@ -1,5 +1,6 @@
 package io.flotilla.example.kv;
 
+import io.flotilla.example.kv.api.Release;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.example.kv.api.KvService;
@@ -147,7 +148,7 @@ public final class KvNode implements AutoCloseable {
         }
     }
 
-    private static int run(List<String> arguments) {
+    static int run(List<String> arguments) {
         if (!arguments.isEmpty() && arguments.get(0).equals(RepairCommand.NAME)) {
             return RepairCommand.run(arguments.subList(1, arguments.size()), System.out, System.err);
         }
@@ -159,6 +160,10 @@ public final class KvNode implements AutoCloseable {
         }
         if (arguments.contains("--help")) {
             System.out.print(KvConfigReader.USAGE);
+            return 0;
+        }
+        if (arguments.contains("--version")) {
+            System.out.println("flotilla-kv " + Release.VERSION);
             return 0;
         }
         try {

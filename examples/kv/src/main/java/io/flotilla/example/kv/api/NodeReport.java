@@ -1,11 +1,13 @@
 package io.flotilla.example.kv.api;
 
+import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
 
 /**
  * What a node reports about itself.
  *
+ * @param version its release; null from release 0.3, which does not report one
  * @param address the Raft address that it advertises; empty if it has none
  * @param configVersion of the configuration that it knows; 0 for none
  * @param thrift its Thrift address; empty if it has none
@@ -15,6 +17,7 @@ import java.util.Map;
  * @param counters totals since its start: writes, reads, and per latency stage STAGE_count and STAGE_seconds
  */
 public record NodeReport(
+        @Nullable String version,
         String address,
         String zone,
         long configVersion,

@@ -1,5 +1,7 @@
 package io.flotilla.example.kv.cli;
 
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.NodeReport;
 import java.io.IOException;
@@ -23,7 +25,7 @@ final class StatusCommand extends ClusterAction {
             return listGroups();
         }
         ClusterStatus status = cluster.result("GET", "/raft/status", ClusterStatus.class);
-        Table nodes = new Table("NODE", "ADDRESS", "ZONE", "STATE", "REPLICAS", "LEADERS", "DISK", "RECLAIMABLE");
+        Table nodes = new Table("NODE", "ADDRESS", "ZONE", "STATE", "REPLICAS", "LEADERS", "DISK", "RECLAIMABLE", "VERSION");
         for (ClusterStatus.Node node : status.nodes()) {
             NodeReport report = node.report();
             nodes.row(
@@ -34,7 +36,8 @@ final class StatusCommand extends ClusterAction {
                     node.replicas(),
                     node.leaders(),
                     report == null ? "-" : size(report.diskBytes()),
-                    report == null ? "-" : size(report.reclaimableBytes()));
+                    report == null ? "-" : size(report.reclaimableBytes()),
+ version(report));
         }
         StringBuilder text = new StringBuilder("Cluster " + status.deployment() + ": " + status.groups()
                 + " groups, each on " + (status.replicas() == 0 ? "every node" : status.replicas() + " nodes") + "; "
@@ -47,6 +50,11 @@ final class StatusCommand extends ClusterAction {
         return status.problems().stream().anyMatch(problem -> problem.severity().equals("error"))
                 ? CommandFailure.FAILED
                 : 0;
+    }
+
+    /** Returns "-" for a node that sent no report, and "&lt;0.4" for one whose report has no version. */
+    static String version(@Nullable NodeReport report) {
+        return report == null ? "-" : Objects.requireNonNullElse(report.version(), "<0.4");
     }
 
     private int listGroups() throws IOException {

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.cluster;
 
+import io.flotilla.example.kv.api.Release;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
@@ -95,6 +96,7 @@ public final class LocalNode {
         PlacementConfig known = host.placement().cached();
         long diskBytes = state.fileBytes() + log.fileBytes() + snapshotBytes();
         return new NodeReport(
+                Release.VERSION,
                 config.advertised(),
                 config.cluster().zone(),
                 known == null ? 0 : known.version(),

@@ -55,7 +55,7 @@ public final class SessionWriter {
         return session(group, System.nanoTime(), 0)
                 .thenApply(session -> session.orElseThrow(
                         () -> new FlotillaException.Unsupported("this request needs every node of group " + group
-                                + " to run this release; finish the upgrade")));
+                                + " to run release 0.3 or later; finish the upgrade")));
     }
 
     /** Completes empty if a member runs an older release. */

@@ -22,6 +22,7 @@ public final class KvConfigReader {
     public static final String USAGE = """
             usage: flotilla-kv [FILE.properties] [--name=value ...]   run a node
                    flotilla-kv help                                   list the commands for clients and operators
+                   flotilla-kv --version                              print the version
 
             The first start needs host.id, data.dir, and either members (to bootstrap a new cluster) or join and
             host.address (to join an existing one, or with bootstrap.expect to do either). Settings are recorded:

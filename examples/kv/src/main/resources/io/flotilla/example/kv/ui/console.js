@@ -11,12 +11,15 @@ function showHealth(level, text) {
   Object.assign(byId('health'), { className: level, textContent: text });
 }
 
+// Release 0.3 sends a report without a version. Earlier releases, and nodes that are down, send no report.
+const versionOf = node => node.report ? node.report.version ?? '<0.4' : '';
+
 function nodeRow(node) {
   const drained = node.state === 'draining';
   const control = user.role !== 'admin' || !node.report ? '' :
     action(drained ? 'Undrain' : 'Drain', `${drained ? 'Undrain' : 'Drain'} ${node.id}`, '/raft/drain', { host: node.id, undo: drained });
   return row(
-    element('span', { title: node.address }, node.id), node.zone, element('td', { className: node.state }, node.state),
+    element('span', { title: node.address }, node.id), node.zone, element('td', { className: node.state }, node.state), versionOf(node),
     node.replicas, node.leaders, node.report ? `${Math.round(node.report.diskBytes / 2 ** 20)} MiB` : '', mapOf(node.id), control);
 }
 
@@ -28,7 +31,7 @@ function showStatus(status) {
   byId('user').textContent = `${user.name} (${user.role}) on ${status.node}`;
   update(byId('problems'), status.problems, () => status.problems.map(problem => element(
     'li', { className: problem.severity }, element('strong', {}, problem.message), element('span', {}, `To do: ${problem.remedy}`))));
-  const shown = status.nodes.map(node => ({ ...node, report: node.report && Math.round(node.report.diskBytes / 2 ** 20) }));
+  const shown = status.nodes.map(node => ({ ...node, version: versionOf(node), report: node.report && Math.round(node.report.diskBytes / 2 ** 20) }));
   update(byId('nodes'), shown, () => status.nodes.map(nodeRow));
   addSample(status.nodes);
 }

@@ -47,7 +47,7 @@ class ClusterStateTest {
                         id,
                         host.up()
                                 ? CompletableFuture.completedFuture(new NodeReport(
-                                        "", "", 0, "", "", drained.contains(id), List.of(), 0, 0, Map.of()))
+                                        "0.4.0", "", "", 0, "", "", drained.contains(id), List.of(), 0, 0, Map.of()))
                                 : CompletableFuture.failedFuture(
                                         new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "down", null))));
         return new ClusterState(settings, config, view, reports, Map.of())

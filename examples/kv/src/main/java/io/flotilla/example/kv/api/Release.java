@@ -1,0 +1,24 @@
+package io.flotilla.example.kv.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+
+/** The release of this program. */
+public final class Release {
+    /** The project's version, such as 0.4.0. The build writes it into a resource. */
+    public static final String VERSION = readVersion();
+
+    private Release() {}
+
+    private static String readVersion() {
+        try (InputStream in = requireNonNull(Release.class.getResourceAsStream("version.txt"), "version.txt")) {
+            return new String(in.readAllBytes(), UTF_8).strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
