@@ -38,6 +38,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <gson.version>2.13.1</gson.version>
+    <picocli.version>4.7.7</picocli.version>
     <micrometer.version>1.17.3</micrometer.version>
     <jmh.version>1.37</jmh.version>
 
@@ -101,6 +102,8 @@
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
       <!-- Gson: JSON in examples. -->
       <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>
+      <!-- picocli: the command lines of the examples. -->
+      <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId><version>${libthrift.version}</version></dependency>
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
@@ -280,7 +283,7 @@
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
           <!-- Internal packages. -->
           <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.host.*:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
-          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,client,kv,ledger,ondisk,benchmark,chaos,compatibility</skippedModules>
+          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,client,kv,demo,ledger,ondisk,benchmark,chaos,compatibility</skippedModules>
         </configuration>
         <executions><execution><id>javadoc</id><phase>verify</phase><goals><goal>jar</goal></goals></execution></executions>
       </plugin>

@@ -17,7 +17,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-use_example kv "the key-value store"
+use_example demo "the key-value store and its demos" kv
 # So that a file may have any name. The quick compiler, because the run is short (NodeProcess says more).
 use_utf8
 exec "$java" "${flags[@]}" -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \

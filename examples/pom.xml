@@ -20,6 +20,7 @@
     <module>ledger</module>
     <module>kv/client</module>
     <module>kv</module>
+    <module>demo</module>
     <module>ondisk</module>
     <module>benchmark</module>
     <module>chaos</module>

@@ -8,8 +8,9 @@
   <name>Flotilla example: chaos with real processes</name>
 
   <dependencies>
-    <!-- The nodes, and how to start and ask them. -->
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-kv</artifactId><version>${project.version}</version></dependency>
+    <!-- The nodes, and the classes that start and query them. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-demo</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <!-- Histories and their checker: part of the testing kit, and the product of this module. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><version>${project.version}</version><type>test-jar</type><scope>compile</scope></dependency>
   </dependencies>

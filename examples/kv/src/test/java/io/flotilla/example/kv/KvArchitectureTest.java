@@ -16,14 +16,13 @@ class KvArchitectureTest {
     /** From the bottom up. A package may use only packages of lower layers. */
     private static final List<List<String>> LAYERS = List.of(
             List.of(".store"),
-            List.of(".api", ".server"),
+            List.of(".api", ".server", ".thrift"),
             List.of(".config", ".members"),
             List.of(".security"),
             List.of(".cluster"),
-            List.of(".node", ".http", ".thrift"),
+            List.of(".node", ".http", ".rpc"),
             List.of(".cli", ".client"),
-            List.of(""),
-            List.of(".demo"));
+            List.of(""));
 
     @Test
     void packagesUseOnlyLowerLayers() {
@@ -40,6 +39,18 @@ class KvArchitectureTest {
                 }
             }
         }
+    }
+
+    /** The module path rejects a package that is split across two jars. */
+    @Test
+    void serverHasNoClassInAPackageOfTheClient() {
+        JavaClasses classes = new ClassFileImporter()
+                .importUrl(KvNode.class.getProtectionDomain().getCodeSource().getLocation());
+
+        assertThat(classes)
+                .extracting(JavaClass::getPackageName)
+                .contains(ROOT)
+                .doesNotContain(ROOT + ".thrift", ROOT + ".client");
     }
 
     private static int layerOf(String name) {

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.agrona.IoUtil;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
-import io.flotilla.example.kv.demo.RunDirectory;
 import io.flotilla.example.kv.node.JoinException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -43,7 +43,7 @@ class MembersTest {
 
     @BeforeEach
     void choosePorts() throws Exception {
-        ports = RunDirectory.freePorts(6);
+        ports = FreePorts.find(6);
     }
 
     @AfterEach
@@ -86,13 +86,13 @@ class MembersTest {
 
         // A host that has lost its disk.
         stop("n2");
-        RunDirectory.remove(directory.resolve("n2"));
+        IoUtil.delete(directory.resolve("n2").toFile(), false);
         start("n2", "--members=" + founders(3));
         Awaitility.await()
                 .atMost(PATIENCE)
                 .until(() -> send("n2", "GET", "/readyz").contains("start with --join="));
         stop("n2");
-        RunDirectory.remove(directory.resolve("n2"));
+        IoUtil.delete(directory.resolve("n2").toFile(), false);
         start("n2", "--join=" + httpOf("n3"), "--host.address=" + addressOf(2));
         awaitReady("n2");
         assertThat(send("n2", "GET", "/raft/key?key=a&raw=true&sync=true")).isEqualTo("200 2");
@@ -242,7 +242,7 @@ class MembersTest {
         }
         awaitAnswer("n1", "POST", "/raft/key?key=a&val=1", "200 " + ok("OK"));
         stop("n1");
-        RunDirectory.remove(directory.resolve("n1"));
+        IoUtil.delete(directory.resolve("n1").toFile(), false);
         start("n1", "--members=" + founders(1));
         assertDisabled("n1");
 
@@ -251,7 +251,7 @@ class MembersTest {
         assertDisabled("n1");
 
         stop("n1");
-        RunDirectory.remove(directory.resolve("n1"));
+        IoUtil.delete(directory.resolve("n1").toFile(), false);
         start("n2");
         start("n3");
         start("n1", "--join=" + httpOf("n2"), "--host.address=" + addressOf(1));

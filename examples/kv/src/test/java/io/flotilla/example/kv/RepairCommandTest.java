@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.example.kv.config.KvConfigReader;
-import io.flotilla.example.kv.demo.RunDirectory;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.net.URI;
@@ -31,7 +30,7 @@ class RepairCommandTest {
 
     @Test
     void theLastNodeIsRepairedAndAnotherComesBack() throws Exception {
-        List<Integer> ports = RunDirectory.freePorts(3);
+        List<Integer> ports = FreePorts.find(3);
         String members = "--members=n1=127.0.0.1:" + ports.get(0) + ",n2=127.0.0.1:" + ports.get(1) + ",n3=127.0.0.1:"
                 + ports.get(2);
         try (KvNode first = start("n1", members);

@@ -3,6 +3,7 @@ package io.flotilla.example.kv;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.agrona.IoUtil;
 import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
@@ -10,7 +11,6 @@ import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
-import io.flotilla.example.kv.demo.RunDirectory;
 import io.flotilla.example.kv.store.KvStoreException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -53,7 +53,7 @@ final class TestNodes implements AutoCloseable {
 
     TestNodes(Path directory) throws IOException {
         this.directory = directory;
-        this.ports = RunDirectory.freePorts(4 * MAX_NODES);
+        this.ports = FreePorts.find(4 * MAX_NODES);
     }
 
     Path dataDir(int node) {
@@ -141,7 +141,7 @@ final class TestNodes implements AutoCloseable {
 
     void wipe(int node) {
         stop(node);
-        RunDirectory.remove(dataDir(node));
+        IoUtil.delete(dataDir(node).toFile(), false);
     }
 
     /** Returns the status, a space and the body. */

@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.flotilla.example.kv.JsonText;
+import com.google.gson.GsonBuilder;
+import com.google.gson.Strictness;
+import com.google.gson.ToNumberPolicy;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -52,7 +54,7 @@ class DemoTest {
         try (Stream<Path> all = Files.walk(directory)) {
             file = all.filter(path -> path.endsWith("nodes.json")).findFirst().orElseThrow();
         }
-        List<?> nodes = (List<?>) Objects.requireNonNull(JsonText.read(Files.readString(file)));
+        List<?> nodes = new GsonBuilder().setStrictness(Strictness.STRICT).setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE).create().fromJson(Files.readString(file), List.class);
         assertThat(nodes).hasSize(3);
         List<ProcessHandle> running = new ArrayList<>();
         try {

@@ -1,5 +1,5 @@
 /** Tests. */
 @NullMarked
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,18 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import io.flotilla.example.kv.thrift.Item;
+import io.flotilla.example.kv.thrift.KeyValue;
+import io.flotilla.example.kv.thrift.KeyValueException;
+import io.flotilla.example.kv.thrift.Leaders;
+import io.flotilla.example.kv.thrift.Op;
+import io.flotilla.example.kv.thrift.OpKind;
+import io.flotilla.example.kv.thrift.OpReply;
+import io.flotilla.example.kv.thrift.Outcome;
+import io.flotilla.example.kv.thrift.Page;
+import io.flotilla.example.kv.thrift.Value;
 import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.api.Caller;
 import io.flotilla.example.kv.api.Failure;

@@ -1,4 +1,4 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import io.flotilla.example.kv.server.Patience;
 import io.flotilla.example.kv.store.KvCommand;

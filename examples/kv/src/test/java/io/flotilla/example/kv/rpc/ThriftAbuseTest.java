@@ -1,4 +1,4 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.FakeKvService;
 import io.flotilla.example.kv.server.Patience;
 import java.io.EOFException;

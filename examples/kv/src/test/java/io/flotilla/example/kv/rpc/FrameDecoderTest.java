@@ -1,4 +1,4 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,6 +1,6 @@
 /**
  * The Thrift server for {@code flotilla-kv.thrift}: framed transport, strict binary protocol. Java clients use the
- * generated {@link KeyValue} ({@code src/generated}). Calls are dispatched here because libthrift's servers hold a
+ * generated {@code KeyValue} of the client module. Calls are dispatched here because libthrift's servers hold a
  * thread for each call in flight.
  *
  * <pre>
@@ -9,6 +9,6 @@
  * </pre>
  */
 @NullMarked
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import org.jspecify.annotations.NullMarked;

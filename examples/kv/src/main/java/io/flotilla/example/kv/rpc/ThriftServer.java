@@ -1,4 +1,4 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.security.AccessControl;

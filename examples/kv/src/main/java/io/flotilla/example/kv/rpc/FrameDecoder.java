@@ -1,4 +1,4 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import io.flotilla.transport.DirectMemory;
 import io.netty.buffer.ByteBuf;

@@ -1,10 +1,14 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.flotilla.example.kv.thrift.KeyValue;
+import io.flotilla.example.kv.thrift.KeyValueException;
+import io.flotilla.example.kv.thrift.Outcome;
+import io.flotilla.example.kv.thrift.Value;
 import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.FakeKvService;
 import io.flotilla.example.kv.store.KvCommand;

@@ -1,4 +1,4 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import io.flotilla.example.kv.server.SenderWatch;
 import io.netty.channel.ChannelHandlerContext;

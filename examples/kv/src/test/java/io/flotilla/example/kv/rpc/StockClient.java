@@ -1,5 +1,6 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
+import io.flotilla.example.kv.thrift.KeyValue;
 import java.net.Socket;
 import org.apache.thrift.protocol.TBinaryProtocol;
 import org.apache.thrift.transport.TSocket;

@@ -1,13 +1,14 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.kv.thrift.KeyValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The Python client that docs/api.md shows is the one that {@link ThriftClusterTest} runs. */
+/** The Python client that docs/api.md shows is the one that {@code ThriftClusterTest} runs. */
 class ReadmeTest {
     @Test
     void apiPageShowsTheTestedClient() throws IOException {

@@ -1,5 +1,6 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.rpc;
 
+import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.server.Conversation;
 import io.flotilla.example.kv.server.SenderWatch;
 import io.netty.buffer.ByteBuf;

@@ -1,13 +1,18 @@
-package io.flotilla.example.kv.thrift;
+package io.flotilla.example.kv.demo;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.flotilla.example.kv.demo.NodeClient;
-import io.flotilla.example.kv.demo.NodeProcess;
-import io.flotilla.example.kv.demo.RunDirectory;
+import org.apache.thrift.protocol.TBinaryProtocol;
+import org.apache.thrift.transport.TSocket;
+import org.apache.thrift.transport.TTransport;
+import org.apache.thrift.transport.TTransportException;
+import org.apache.thrift.transport.layered.TFramedTransport;
+import io.flotilla.example.kv.thrift.KeyValue;
+import io.flotilla.example.kv.thrift.KeyValueException;
+import io.flotilla.example.kv.thrift.Outcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -29,7 +34,7 @@ class ThriftClusterTest {
     private static final int NODES = 3;
     private static final int PATIENCE_SECONDS = 90;
     private static final int HTTP_MS = 10_000;
-    private static final Path MODULE = Path.of(System.getProperty("project.basedir", "."));
+    private static final Path MODULE = Path.of(System.getProperty("project.basedir", "."), "..", "kv");
     private static final Path PYTHON_CLIENT = MODULE.resolve("src/main/python/client.py");
 
     @TempDir
@@ -126,6 +131,23 @@ class ThriftClusterTest {
                 print(store.get(b"nothing", True))
                 """, thriftPorts.get(2).toString());
         assertThat(refused).isEqualTo(new Run(0, "NOT_APPLIED the key is not UTF-8\nValue(value=None, revision=0)\n"));
+    }
+
+    /** The generated client on libthrift's own transports. */
+    private static final class StockClient implements AutoCloseable {
+        private final TTransport transport;
+        final KeyValue.Client store;
+
+        StockClient(int port) throws TTransportException {
+            transport = new TFramedTransport(new TSocket("127.0.0.1", port, 30_000));
+            transport.open();
+            store = new KeyValue.Client(new TBinaryProtocol(transport));
+        }
+
+        @Override
+        public void close() {
+            transport.close();
+        }
     }
 
     private record Run(int code, String output) {}
