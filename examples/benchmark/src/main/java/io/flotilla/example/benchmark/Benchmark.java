@@ -4,7 +4,6 @@ import io.flotilla.config.EngineConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
@@ -24,24 +23,16 @@ public final class Benchmark {
         this.options = options;
     }
 
-    /** See {@link Options#USAGE}. */
+    /** See {@link Options}. */
     public static void main(String[] arguments) {
-        Options options;
-        try {
-            options = Options.parse(List.of(arguments));
-        } catch (IllegalArgumentException e) {
-            System.err.println(e.getMessage());
-            System.err.print(Options.USAGE);
-            System.exit(2);
-            return;
-        }
+        Options options = Flags.parseOrExit(Options.class, Options::parse, arguments);
         System.exit(new Benchmark(options).run() ? 0 : 1);
     }
 
     private boolean run() {
         boolean good = false;
         try {
-            Directories.makeEmpty(options.directory());
+            Directories.makeEmpty(options.directory);
             describe();
             good = measure();
         } catch (InterruptedException e) {
@@ -53,7 +44,7 @@ public final class Benchmark {
         } finally {
             System.out.println(line);
             System.out.flush();
-            Directories.remove(options.directory());
+            Directories.remove(options.directory);
         }
         return good;
     }
@@ -61,25 +52,25 @@ public final class Benchmark {
     private boolean measure() throws InterruptedException {
         long begin = System.nanoTime();
         EngineConfig engine = EngineConfig.DEFAULT
-                .withWorkers(options.stepWorkers(), options.applyWorkers())
-                .withApplyWithStep(options.applyWithStep())
-                .withHostOnEventLoop(options.eventLoop());
+                .withWorkers(options.stepWorkers, options.applyWorkers)
+                .withApplyWithStep(options.applyWithStep)
+                .withHostOnEventLoop(options.eventLoop);
         try (Cluster cluster = Cluster.start(options, engine, Wiring.real())) {
             line.put("start_ms", millisSince(begin));
-            boolean led = Leaders.await(cluster, options.groups(), LEADERS_MS);
+            boolean led = Leaders.await(cluster, options.groups, LEADERS_MS);
             line.put("all_leaders_ms", led ? millisSince(begin) : null);
             if (!led) {
                 line.put("failed", "not every group has a leader");
                 return false;
             }
-            if (options.workload() == Workload.IDLE) {
+            if (options.workload == Workload.IDLE) {
                 rest(cluster);
                 putMemory();
-                return Leaders.await(cluster, options.groups(), 0);
+                return Leaders.await(cluster, options.groups, 0);
             }
-            line.put("unbalanced", Leaders.spread(cluster, options.groups(), SPREAD_MS));
+            line.put("unbalanced", Leaders.spread(cluster, options.groups, SPREAD_MS));
             cluster.enableFeatures(options);
-            if (options.rate() > 0) {
+            if (options.rate > 0) {
                 OpenLoadRun.run(options, cluster, line);
                 putMemory();
                 return true;
@@ -95,14 +86,14 @@ public final class Benchmark {
     /** Nobody asks for anything: what has no meaning then is null. */
     private void rest(Cluster cluster) throws InterruptedException {
         // Reading the counters visits every group and makes work for the JIT compiler, so it is part of the warm-up.
-        long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds());
+        long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
         Thread.sleep(warmupMs * 3 / 4);
         long fsyncs = cluster.fsyncs();
         long rounds = cluster.quorumRounds();
         Thread.sleep(warmupMs / 4);
-        Meter before = Meter.read(options.directory());
-        Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds()));
-        Meter after = Meter.read(options.directory());
+        Meter before = Meter.read(options.directory);
+        Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds));
+        Meter after = Meter.read(options.directory);
         line.put("ops_per_s", 0)
                 .put("p50_us", null)
                 .put("p99_us", null)
@@ -117,7 +108,7 @@ public final class Benchmark {
                 .put("quorum_rounds", cluster.quorumRounds() - rounds)
                 .put(
                         "replicas_agree",
-                        IntStream.range(0, options.groups()).allMatch(g -> LoadRun.replicasAgree(cluster, g)))
+                        IntStream.range(0, options.groups).allMatch(g -> LoadRun.replicasAgree(cluster, g)))
                 .put(
                         "alloc_kb_per_s",
                         (after.allocatedBytes() - before.allocatedBytes()) / KIB / after.secondsSince(before));
@@ -128,24 +119,24 @@ public final class Benchmark {
         line.put("heap_mb", heapKb / KIB)
                 .put("rss_mb", Meter.residentKb() / KIB)
                 .put("threads", Meter.threads())
-                .put("heap_kb_per_group_replica", heapKb / options.groups() / Target.REPLICAS);
+                .put("heap_kb_per_group_replica", heapKb / options.groups / Target.REPLICAS);
     }
 
     private void describe() {
         line.put("system", "flotilla")
-                .put("workload", options.workload().label())
-                .put("groups", options.groups())
-                .put("payload", options.payloadBytes())
-                .put("window", options.window())
-                .put("warmup_s", options.warmupSeconds())
-                .put("step_workers", options.stepWorkers())
-                .put("apply_workers", options.applyWorkers())
-                .put("apply_with_step", options.applyWithStep())
-                .put("event_loop", options.eventLoop())
+                .put("workload", options.workload.label())
+                .put("groups", options.groups)
+                .put("payload", options.payloadBytes)
+                .put("window", options.window)
+                .put("warmup_s", options.warmupSeconds)
+                .put("step_workers", options.stepWorkers)
+                .put("apply_workers", options.applyWorkers)
+                .put("apply_with_step", options.applyWithStep)
+                .put("event_loop", options.eventLoop)
                 .put("machine", options.onDisk() ? "disk" : "memory")
-                .put("sessions", options.sessions())
-                .put("metrics", options.metrics())
-                .put("lease", options.lease());
+                .put("sessions", options.sessions)
+                .put("metrics", options.metrics)
+                .put("lease", options.lease);
         putSurroundings(line);
     }
 

@@ -43,13 +43,13 @@ final class Cluster implements Target, AutoCloseable {
 
     /** Opens the hosts and starts their replicas, each host in its own thread. Blocks. */
     static Cluster start(Options options, EngineConfig engine, Wiring wiring) {
-        Path directory = options.directory();
-        Cluster cluster = new Cluster(options.metrics() ? new ScrapedMetrics() : null);
+        Path directory = options.directory;
+        Cluster cluster = new Cluster(options.metrics ? new ScrapedMetrics() : null);
         try {
             cluster.openHosts(directory, REPLICAS, engine, wiring);
             cluster.startGroups(
                     0,
-                    options.groups(),
+                    options.groups,
                     UnaryOperator.identity(),
                     options.onDisk() ? cluster.onDisk(directory) : cluster.inMemory());
             return cluster;
@@ -99,16 +99,16 @@ final class Cluster implements Target, AutoCloseable {
 
     /** Opens sessions on the leaders' hosts, or sets leases, if requested. Call once leaders are spread. Blocks. */
     void enableFeatures(Options options) {
-        for (int group = 0; group < options.groups(); group++) {
+        for (int group = 0; group < options.groups; group++) {
             NodeHost host = hosts.get(Math.max(0, leader(group)));
-            if (options.sessions()) {
+            if (options.sessions) {
                 sessions.add(host.openSession(groupId(group), TIMEOUT).join());
             }
-            if (options.lease()) {
+            if (options.lease) {
                 host.groups().setLease(groupId(group), LEASE, TIMEOUT).join();
             }
         }
-        leaseReads = options.lease();
+        leaseReads = options.lease;
     }
 
     /** The requests that the metrics have counted, including the warm-up; 0 if metrics are off. */

@@ -1,78 +1,57 @@
 package io.flotilla.example.benchmark;
 
-import java.util.ArrayList;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.function.Function;
+import picocli.CommandLine;
 
-/** {@code --name=value} arguments, each of which must be asked for. */
+/** Parses and checks the options of a benchmark. A mistake is an {@link IllegalArgumentException}. */
 final class Flags {
-    private final Map<String, String> values = new TreeMap<>();
-    private final List<String> known = new ArrayList<>();
+    static final String DIRECTORY = "Data directory on the disk to measure; deleted before and after the run.";
 
-    Flags(List<String> arguments) {
-        for (String argument : arguments) {
-            int equals = argument.indexOf('=');
-            if (!argument.startsWith("--") || equals < 0) {
-                throw new IllegalArgumentException("expected --name=value, found \"" + argument + "\"");
-            }
-            values.put(argument.substring(2, equals), argument.substring(equals + 1));
-        }
-    }
+    private Flags() {}
 
-    String text(String name, String fallback) {
-        known.add(name);
-        return values.getOrDefault(name, fallback);
-    }
-
-    int number(String name, int fallback, int lowest, int highest) {
-        return parse(name, text(name, String.valueOf(fallback)), lowest, highest);
-    }
-
-    /** Numbers between commas. */
-    List<Integer> numbers(String name, String fallback, int lowest, int highest) {
-        List<Integer> result = new ArrayList<>();
-        for (String part : text(name, fallback).split(",", -1)) {
-            result.add(parse(name, part, lowest, highest));
-        }
-        return result;
-    }
-
-    boolean truth(String name, boolean fallback) {
-        return switch (text(name, String.valueOf(fallback))) {
-            case "true" -> true;
-            case "false" -> false;
-            default -> throw new IllegalArgumentException("--" + name + " must be true or false");
-        };
-    }
-
-    /** True for {@code first}, which is the default, false for {@code second}. */
-    boolean choice(String name, String first, String second) {
-        String value = text(name, first);
-        if (!value.equals(first) && !value.equals(second)) {
-            throw new IllegalArgumentException("--" + name + " must be " + first + " or " + second);
-        }
-        return value.equals(first);
-    }
-
-    void requireAllUsed() {
-        for (String name : values.keySet()) {
-            if (!known.contains(name)) {
-                throw new IllegalArgumentException("unknown flag --" + name + "; known: " + known);
-            }
-        }
-    }
-
-    private static int parse(String name, String value, int lowest, int highest) {
+    /** Sets the annotated fields of {@code options}. The last value of an option wins. Paths become absolute. */
+    static <T> T parse(T options, List<String> arguments) {
         try {
-            int number = Integer.parseInt(value);
-            if (number >= lowest && number <= highest) {
-                return number;
-            }
-        } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("--" + name + " must be a number, not \"" + value + "\"", e);
+            new CommandLine(options)
+                    .setOverwrittenOptionsAllowed(true)
+                    .setExpandAtFiles(false)
+                    .registerConverter(Path.class, text -> Path.of(text).toAbsolutePath())
+                    .registerConverter(boolean.class, Flags::toBoolean)
+                    .parseArgs(arguments.toArray(String[]::new));
+            return options;
+        } catch (CommandLine.ParameterException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
-        throw new IllegalArgumentException(
-                "--" + name + " must be within " + lowest + ".." + highest + ", not " + value);
+    }
+
+    /** Returns the result of {@code parser}. After a mistake, prints it with the usage and exits with 2. */
+    static <T> T parseOrExit(Class<T> type, Function<List<String>, T> parser, String[] arguments) {
+        try {
+            return parser.apply(List.of(arguments));
+        } catch (IllegalArgumentException e) {
+            System.err.println(e.getMessage());
+            new CommandLine(type).usage(System.err);
+            System.exit(2);
+            throw e;
+        }
+    }
+
+    private static boolean toBoolean(String text) {
+        if (!text.equals("true") && !text.equals("false")) {
+            throw new CommandLine.TypeConversionException("it must be true or false");
+        }
+        return text.equals("true");
+    }
+
+    static void requireWithin(String name, int value, int low, int high) {
+        require(value >= low && value <= high, name + " must be within " + low + ".." + high + ", not " + value);
+    }
+
+    static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalArgumentException(message);
+        }
     }
 }

@@ -38,11 +38,11 @@ final class LoadRun {
 
     /** Runs warm-up and measurement, and puts what was found into {@code line}. Blocks. True if all replicas agree in the end. */
     boolean run(JsonLine line) throws InterruptedException {
-        boolean reading = options.workload() == Workload.READ;
-        try (Load load = new Load(target, options.groups(), options.payloadBytes(), reading)) {
-            long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds());
+        boolean reading = options.workload == Workload.READ;
+        try (Load load = new Load(target, options.groups, options.payloadBytes, reading)) {
+            long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
             long rampMs = warmupMs / 2;
-            load.open(options.window(), rampMs);
+            load.open(options.window, rampMs);
             Thread.sleep(warmupMs - rampMs);
             measure(load, line);
             boolean agree = reading || replicasAgree(load);
@@ -58,11 +58,11 @@ final class LoadRun {
         long roundsBefore = quorumRounds.getAsLong();
         Map<String, Long> countersBefore = target.counters();
         FlightRecording recording = FlightRecording.begin(options.recording());
-        Meter before = Meter.read(ancestor(options.directory()));
+        Meter before = Meter.read(ancestor(options.directory));
         load.measure(true);
-        Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds()));
+        Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds));
         load.measure(false);
-        Meter after = Meter.read(ancestor(options.directory()));
+        Meter after = Meter.read(ancestor(options.directory));
         Map<String, Long> countersAfter = target.counters();
         long fsyncCount = fsyncs.getAsLong() - fsyncsBefore;
         long rounds = roundsBefore < 0 ? -1 : quorumRounds.getAsLong() - roundsBefore;

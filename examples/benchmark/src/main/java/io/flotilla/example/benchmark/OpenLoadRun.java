@@ -14,22 +14,22 @@ final class OpenLoadRun {
     static void run(Options options, Target target, JsonLine line) throws InterruptedException {
         OpenLoad load = new OpenLoad(
                 target,
-                new GroupPicker(options.groups(), options.zipf()),
-                options.payloadBytes(),
-                options.workload() == Workload.READ);
-        long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds());
-        load.run(options.rate(), warmupMs * 3 / 4);
+                new GroupPicker(options.groups, options.zipf()),
+                options.payloadBytes,
+                options.workload == Workload.READ);
+        long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
+        load.run(options.rate, warmupMs * 3 / 4);
         // Reading the counters visits every group, so the queue that it causes drains during the warm-up.
         Map<String, Long> countersBefore = target.counters();
-        long counted = load.run(options.rate(), warmupMs / 4).latencies().getTotalCount();
+        long counted = load.run(options.rate, warmupMs / 4).latencies().getTotalCount();
         FlightRecording recording = FlightRecording.begin(options.recording());
-        Meter before = Meter.read(LoadRun.ancestor(options.directory()));
-        OpenLoad.Interval running = load.run(options.rate(), TimeUnit.SECONDS.toMillis(options.seconds()));
-        Meter after = Meter.read(LoadRun.ancestor(options.directory()));
+        Meter before = Meter.read(LoadRun.ancestor(options.directory));
+        OpenLoad.Interval running = load.run(options.rate, TimeUnit.SECONDS.toMillis(options.seconds));
+        Meter after = Meter.read(LoadRun.ancestor(options.directory));
         recording.end();
         OpenLoad.Interval all = load.finish(running, FINISH_MS);
         Histogram latencies = all.latencies();
-        line.put("rate", options.rate())
+        line.put("rate", options.rate)
                 .put("distribution", options.zipf() ? "zipf" : "uniform")
                 .put("ops_per_s", running.opsPerSecond())
                 .put("p50_us", latencies.getValueAtPercentile(50))

@@ -1,5 +1,7 @@
 package io.flotilla.example.benchmark;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.flotilla.config.EngineConfig;
 import io.flotilla.spi.Transport;
 import java.nio.file.Path;
@@ -9,14 +11,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * Takes many busy groups through overload and through the loss of a host, at default settings. The peak is the throughput of
  * a closed loop with one write per group. Prints one JSON line.
  */
+@Command(name = "benchmark.sh overload", sortOptions = false, showDefaultValues = true)
 public final class OverloadBench {
-    private static final String USAGE =
-            "usage: benchmark.sh overload [--groups=10000] [--warmup=20] [--seconds=10] [--dir=DIR]";
     private static final int PAYLOAD_BYTES = 16;
     private static final int OVERLOAD_FACTOR = 3;
     /** The normal load is this part of the peak. */
@@ -28,33 +31,38 @@ public final class OverloadBench {
     private static final double MIB = 1 << 20;
     private static final int KILLED = 2;
 
-    private final int groups;
-    private final long warmupMs;
-    private final long measuredMs;
-    private final Path directory;
+    @Option(names = "--groups", description = "Busy groups.")
+    private int groups = 10_000;
+
+    @Option(names = "--warmup", description = "Seconds of load before the measurement.")
+    private int warmupSeconds = 20;
+
+    @Option(names = "--seconds", description = "Seconds of each measurement.")
+    private int seconds = 10;
+
+    @Option(names = "--dir", description = Flags.DIRECTORY)
+    private Path directory = Path.of("examples/target/benchmark").toAbsolutePath();
+
     private final JsonLine line = new JsonLine();
     private final List<Transport> transports = new ArrayList<>();
     private final Wiring wiring = Wiring.real().collectingTransports(transports);
     private final EngineConfig engine = EngineConfig.forThisMachine();
 
-    private OverloadBench(Flags flags) {
-        groups = flags.number("groups", 10_000, 1, 1_000_000);
-        warmupMs = TimeUnit.SECONDS.toMillis(flags.number("warmup", 20, 0, 3600));
-        measuredMs = TimeUnit.SECONDS.toMillis(flags.number("seconds", 10, 1, 3600));
-        directory = Path.of(flags.text("dir", "examples/target/benchmark")).toAbsolutePath();
-        flags.requireAllUsed();
+    private OverloadBench() {}
+
+    private OverloadBench validated() {
+        Flags.requireWithin("--groups", groups, 1, 1_000_000);
+        Flags.requireWithin("--warmup", warmupSeconds, 0, 3600);
+        Flags.requireWithin("--seconds", seconds, 1, 3600);
+        return this;
     }
 
     /** Exits with 0 on success, 1 if the cluster does not recover, and 2 for bad arguments. */
     public static void main(String[] arguments) throws InterruptedException {
-        OverloadBench bench;
-        try {
-            bench = new OverloadBench(new Flags(List.of(arguments)));
-        } catch (IllegalArgumentException e) {
-            System.err.println(e.getMessage() + "\n" + USAGE);
-            System.exit(2);
-            return;
-        }
+        OverloadBench bench = Flags.parseOrExit(
+                OverloadBench.class,
+                all -> Flags.parse(new OverloadBench(), all).validated(),
+                arguments);
         System.exit(bench.run() ? 0 : 1);
     }
 
@@ -83,8 +91,8 @@ public final class OverloadBench {
     private long peak(Cluster cluster) throws InterruptedException {
         try (Load load = new Load(cluster, groups, PAYLOAD_BYTES, false)) {
             load.open(1, 0);
-            Thread.sleep(warmupMs);
-            long peak = throughput(load, measuredMs);
+            Thread.sleep(SECONDS.toMillis(warmupSeconds));
+            long peak = throughput(load, SECONDS.toMillis(seconds));
             load.stop(TIMEOUT_MS);
             line.put("peak_ops_per_s", peak).put("peak_errors", load.errors());
             return peak;
@@ -94,13 +102,13 @@ public final class OverloadBench {
     private void overload(Cluster cluster, long peak) throws InterruptedException {
         OpenLoad load = new OpenLoad(cluster, new GroupPicker(groups, false), PAYLOAD_BYTES, false);
         long normalRate = Math.max(1, peak / NORMAL_DIVISOR);
-        load.run(normalRate, measuredMs / 2);
-        Histogram normal = load.run(normalRate, measuredMs / 2).latencies();
+        load.run(normalRate, SECONDS.toMillis(seconds) / 2);
+        Histogram normal = load.run(normalRate, SECONDS.toMillis(seconds) / 2).latencies();
         line.put("normal_p50_us", normal.getValueAtPercentile(50))
                 .put("normal_p99_us", normal.getValueAtPercentile(99))
                 .put("normal_heap_mb", Meter.heapAfterCollections(1) / MIB);
-        OpenLoad.Interval ramp = load.run(OVERLOAD_FACTOR * peak, measuredMs / 2);
-        OpenLoad.Interval high = load.run(OVERLOAD_FACTOR * peak, measuredMs);
+        OpenLoad.Interval ramp = load.run(OVERLOAD_FACTOR * peak, SECONDS.toMillis(seconds) / 2);
+        OpenLoad.Interval high = load.run(OVERLOAD_FACTOR * peak, SECONDS.toMillis(seconds));
         line.put("overload_ops_per_s", high.opsPerSecond())
                 .put("overload_ratio", high.opsPerSecond() / peak)
                 .put("overload_p99_us", high.latencies().getValueAtPercentile(99))
@@ -122,8 +130,8 @@ public final class OverloadBench {
     private void killAndRestart(Cluster cluster) throws InterruptedException {
         try (Load load = new Load(cluster, groups, PAYLOAD_BYTES, false)) {
             load.open(1, 0);
-            Thread.sleep(measuredMs / 4);
-            long before = throughput(load, measuredMs / 2);
+            Thread.sleep(SECONDS.toMillis(seconds) / 4);
+            long before = throughput(load, SECONDS.toMillis(seconds) / 2);
             long killedNs = System.nanoTime();
             transports.get(KILLED).close();
             cluster.host(KILLED).close();
@@ -132,7 +140,7 @@ public final class OverloadBench {
                 Thread.sleep(STEP_MS / 10);
             }
             line.put("before_kill_ops_per_s", before).put("failover_leaders_ms", millisSince(killedNs));
-            line.put("two_hosts_ratio", (double) throughput(load, measuredMs / 2) / before);
+            line.put("two_hosts_ratio", (double) throughput(load, SECONDS.toMillis(seconds) / 2) / before);
 
             long restartedNs = System.nanoTime();
             long electionsBefore = elections(cluster, 0) + elections(cluster, 1);
@@ -143,7 +151,7 @@ public final class OverloadBench {
                 require(millisSince(restartedNs) < TIMEOUT_MS, "the throughput has not recovered");
             }
             line.put("recovered_ms", millisSince(restartedNs))
-                    .put("after_restart_ratio", (double) throughput(load, measuredMs / 2) / before)
+                    .put("after_restart_ratio", (double) throughput(load, SECONDS.toMillis(seconds) / 2) / before)
                     .put("elections_after_restart", elections(cluster, 0) + elections(cluster, 1) - electionsBefore);
             require(load.stop(TIMEOUT_MS) == 0, "some writes were never answered");
         }

@@ -20,17 +20,9 @@ public final class SaveBench {
         this.options = options;
     }
 
-    /** See {@link SaveOptions#USAGE}. */
+    /** See {@link SaveOptions}. */
     public static void main(String[] arguments) throws LogDbException, IOException {
-        SaveOptions options;
-        try {
-            options = SaveOptions.parse(List.of(arguments));
-        } catch (IllegalArgumentException e) {
-            System.err.println(e.getMessage());
-            System.err.print(SaveOptions.USAGE);
-            System.exit(2);
-            return;
-        }
+        SaveOptions options = Flags.parseOrExit(SaveOptions.class, SaveOptions::parse, arguments);
         new SaveBench(options).run();
     }
 
@@ -48,13 +40,13 @@ public final class SaveBench {
         List<SaveRun> runs = new ArrayList<>();
         try {
             for (String layout : options.layouts()) {
-                SaveLoad load = new SaveLoad(groups, entries, payload, options.kept());
-                runs.add(new SaveRun(layout, options.directory().resolve(layout), load, options.kept()));
+                SaveLoad load = new SaveLoad(groups, entries, payload, options.kept);
+                runs.add(new SaveRun(layout, options.directory.resolve(layout), load, options.kept));
             }
             for (SaveRun run : runs) {
-                run.warmUp(TimeUnit.SECONDS.toMillis(options.warmupSeconds()));
+                run.warmUp(TimeUnit.SECONDS.toMillis(options.warmupSeconds));
             }
-            for (long done = 0; done < TimeUnit.SECONDS.toMillis(options.seconds()); done += TURN_MS) {
+            for (long done = 0; done < TimeUnit.SECONDS.toMillis(options.seconds); done += TURN_MS) {
                 for (SaveRun run : runs) {
                     run.turn(TURN_MS);
                 }
@@ -66,7 +58,7 @@ public final class SaveBench {
                         .put("groups", groups)
                         .put("entry_bytes", payload)
                         .put("batch", entries)
-                        .put("keep", options.kept());
+                        .put("keep", options.kept);
                 runs.get(i).putInto(line, entries);
                 System.out.println(line);
             }

@@ -1,59 +1,81 @@
 package io.flotilla.example.benchmark;
 
+import static io.flotilla.example.benchmark.Flags.require;
+import static io.flotilla.example.benchmark.Flags.requireWithin;
+
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
-/**
- * The settings of the comparison of store layouts; every combination of the lists is measured.
- *
- * @param layouts of {@code keyed}, {@code batch}, {@code journal}; they take turns in every case
- * @param groups that are active
- * @param payloads bytes of an entry
- * @param entries of a batch
- * @param kept batches that stay in the store; 0 to keep everything
- * @param warmupSeconds before each measurement
- * @param seconds of each measurement
- * @param directory where the stores are; removed before and after each case
- */
-record SaveOptions(
-        List<String> layouts,
-        List<Integer> groups,
-        List<Integer> payloads,
-        List<Integer> entries,
-        int kept,
-        int warmupSeconds,
-        int seconds,
-        Path directory) {
-    static final String USAGE = """
-            usage: benchmark.sh save [--name=value ...]; lists are comma-separated
-              --layouts=keyed,batch,journal   keyed: one LMDB value per entry; batch: one per batch (the best case
-                                        for LMDB); journal: the real log store. They alternate every 250 ms
-              --groups=1,48,1000        groups that are active
-              --payload=16,1024         bytes of an entry
-              --batch=16,128,1024       entries of a batch, all groups together
-              --keep=200                batches that stay in the store; 0 keeps everything
-              --warmup=1 --seconds=2    seconds of warm-up and measurement per case
-              --dir=DIR                 data directory on the disk to measure; deleted before and after the run
-            """;
+/** The options of {@link SaveBench}. Every combination of the comma-separated lists is measured. */
+@Command(name = "benchmark.sh save", sortOptions = false, showDefaultValues = true)
+final class SaveOptions {
+    @Option(
+            names = "--layouts",
+            description = "keyed: one LMDB value per entry; batch: one per batch (the best case for LMDB);"
+                    + " journal: the real log store. They alternate every 250 ms.")
+    private String layouts = "keyed,batch,journal";
 
-    /** @throws IllegalArgumentException in words for the user */
+    @Option(names = "--groups", description = "Active groups.")
+    private String groups = "1,48,1000";
+
+    @Option(names = "--payload", description = "Bytes of an entry.")
+    private String payloads = "16,1024";
+
+    @Option(names = "--batch", description = "Entries of a batch, all groups together.")
+    private String entries = "16,128,1024";
+
+    @Option(names = "--keep", description = "Batches that stay in the store; 0 keeps everything.")
+    int kept = 200;
+
+    @Option(names = "--warmup", description = "Seconds of warm-up per case.")
+    int warmupSeconds = 1;
+
+    @Option(names = "--seconds", description = "Seconds of measurement per case.")
+    int seconds = 2;
+
+    @Option(names = "--dir", description = Flags.DIRECTORY)
+    Path directory = Path.of("examples/target/save").toAbsolutePath();
+
+    /** @throws IllegalArgumentException with a message for the user */
     static SaveOptions parse(List<String> arguments) {
-        Flags flags = new Flags(arguments);
-        List<String> layouts =
-                List.of(flags.text("layouts", "keyed,batch,journal").split(",", -1));
-        if (!List.of("keyed", "batch", "journal").containsAll(layouts)) {
-            throw new IllegalArgumentException("--layouts accepts keyed, batch and journal, not " + layouts);
-        }
-        SaveOptions options = new SaveOptions(
-                layouts,
-                flags.numbers("groups", "1,48,1000", 1, 1_000_000),
-                flags.numbers("payload", "16,1024", 0, 1 << 20),
-                flags.numbers("batch", "16,128,1024", 1, 1 << 20),
-                flags.number("keep", 200, 0, 1 << 20),
-                flags.number("warmup", 1, 0, 3600),
-                flags.number("seconds", 2, 1, 3600),
-                Path.of(flags.text("dir", "examples/target/save")).toAbsolutePath());
-        flags.requireAllUsed();
+        SaveOptions options = Flags.parse(new SaveOptions(), arguments);
+        options.validate();
         return options;
+    }
+
+    private void validate() {
+        require(
+                List.of("keyed", "batch", "journal").containsAll(layouts()),
+                "--layouts accepts keyed, batch and journal, not " + layouts);
+        groups().forEach(count -> requireWithin("--groups", count, 1, 1_000_000));
+        payloads().forEach(bytes -> requireWithin("--payload", bytes, 0, 1 << 20));
+        entries().forEach(count -> requireWithin("--batch", count, 1, 1 << 20));
+        requireWithin("--keep", kept, 0, 1 << 20);
+        requireWithin("--warmup", warmupSeconds, 0, 3600);
+        requireWithin("--seconds", seconds, 1, 3600);
+    }
+
+    List<String> layouts() {
+        return List.of(layouts.split(",", -1));
+    }
+
+    List<Integer> groups() {
+        return numbers("--groups", groups);
+    }
+
+    List<Integer> payloads() {
+        return numbers("--payload", payloads);
+    }
+
+    List<Integer> entries() {
+        return numbers("--batch", entries);
+    }
+
+    private static List<Integer> numbers(String name, String text) {
+        require(text.matches("[0-9]{1,9}(,[0-9]{1,9})*"), name + " must list numbers, not \"" + text + "\"");
+        return Stream.of(text.split(",")).map(Integer::valueOf).toList();
     }
 }

@@ -1,5 +1,7 @@
 package io.flotilla.example.benchmark;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
@@ -13,13 +15,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * Takes very many idle groups through their life on three hosts: start, sleep, first write, restart, and the loss of a
  * host. Prints one JSON line.
  */
+@Command(name = "benchmark.sh scale", sortOptions = false, showDefaultValues = true)
 public final class ScaleBench {
-    private static final String USAGE = "usage: benchmark.sh scale [--groups=100000] [--seconds=5] [--dir=DIR]";
     /** The first groups take writes; the rest are idle. */
     private static final int BUSY = 48;
 
@@ -29,35 +33,40 @@ public final class ScaleBench {
     private static final long TIMEOUT_MS = 180_000;
     private static final byte[] PAYLOAD = new byte[16];
 
-    private final int total;
-    private final long measuredMs;
-    private final Path directory;
+    @Option(names = "--groups", description = "Idle groups.")
+    private int idleGroups = 100_000;
+
+    @Option(names = "--seconds", description = "Seconds of each measurement.")
+    private int seconds = 5;
+
+    @Option(names = "--dir", description = Flags.DIRECTORY)
+    private Path directory = Path.of("examples/target/benchmark").toAbsolutePath();
+
     private final JsonLine line = new JsonLine();
     private final List<Transport> transports = new ArrayList<>();
 
-    private ScaleBench(Flags flags) {
-        total = BUSY + flags.number("groups", 100_000, 1_000, 1_000_000);
-        measuredMs = TimeUnit.SECONDS.toMillis(flags.number("seconds", 5, 1, 3600));
-        directory = Path.of(flags.text("dir", "examples/target/benchmark")).toAbsolutePath();
-        flags.requireAllUsed();
+    private ScaleBench() {}
+
+    private ScaleBench validated() {
+        Flags.requireWithin("--groups", idleGroups, 1_000, 1_000_000);
+        Flags.requireWithin("--seconds", seconds, 1, 3600);
+        return this;
+    }
+
+    private int total() {
+        return BUSY + idleGroups;
     }
 
     /** Exits with 0 on success, 1 if a step fails, and 2 for bad arguments. */
     public static void main(String[] arguments) throws InterruptedException {
-        ScaleBench bench;
-        try {
-            bench = new ScaleBench(new Flags(List.of(arguments)));
-        } catch (IllegalArgumentException e) {
-            System.err.println(e.getMessage() + "\n" + USAGE);
-            System.exit(2);
-            return;
-        }
+        ScaleBench bench = Flags.parseOrExit(
+                ScaleBench.class, all -> Flags.parse(new ScaleBench(), all).validated(), arguments);
         System.exit(bench.run() ? 0 : 1);
     }
 
     private boolean run() throws InterruptedException {
         Directories.makeEmpty(directory);
-        Benchmark.putSurroundings(line.put("workload", "scale").put("idle_groups", total - BUSY));
+        Benchmark.putSurroundings(line.put("workload", "scale").put("idle_groups", idleGroups));
         try {
             firstStart();
             restartAndFail();
@@ -82,15 +91,15 @@ public final class ScaleBench {
 
     private void firstStart() throws InterruptedException {
         try (Cluster cluster = open()) {
-            line.put("first_leaders_ms", start(cluster, total));
+            line.put("first_leaders_ms", start(cluster, total()));
             awaitAsleep(cluster);
-            line.put("heap_kb_per_replica", Meter.heapAfterCollection() / 1024.0 / total / Target.REPLICAS);
+            line.put("heap_kb_per_replica", Meter.heapAfterCollection() / 1024.0 / total() / Target.REPLICAS);
             compareThroughput(cluster);
             line.put("asleep_write_p50_us", medianWriteUs(cluster));
             line.put("awake_write_p50_us", medianWriteUs(cluster));
             awaitAsleep(cluster);
             Meter before = Meter.read(directory);
-            Thread.sleep(measuredMs);
+            Thread.sleep(SECONDS.toMillis(seconds));
             Meter after = Meter.read(directory);
             line.put(
                     "idle_cpu_pct_of_one_core",
@@ -101,7 +110,7 @@ public final class ScaleBench {
     private void restartAndFail() throws InterruptedException {
         long beginNs = System.nanoTime();
         try (Cluster cluster = open()) {
-            start(cluster, total);
+            start(cluster, total());
             line.put("restart_leaders_ms", millisSince(beginNs));
             awaitAsleep(cluster);
             failOver(cluster);
@@ -111,10 +120,10 @@ public final class ScaleBench {
     /** Closes the third host's sockets and event loop without a drain, which to its peers looks like a kill. */
     private void failOver(Cluster cluster) throws InterruptedException {
         NodeHost survivor = cluster.host(0);
-        List<LeaderInfo> before = IntStream.range(0, total)
+        List<LeaderInfo> before = IntStream.range(0, total())
                 .mapToObj(group -> survivor.leader(Cluster.groupId(group)))
                 .toList();
-        int[] orphaned = IntStream.range(BUSY, total)
+        int[] orphaned = IntStream.range(BUSY, total())
                 .filter(group -> cluster.leader(group) == 2)
                 .toArray();
         long killedNs = System.nanoTime();
@@ -155,13 +164,13 @@ public final class ScaleBench {
             start(control, BUSY);
             Leaders.spread(control, BUSY, TIMEOUT_MS);
             Leaders.spread(cluster, BUSY, TIMEOUT_MS);
-            throughput(control, 4 * measuredMs); // warms up the JIT compiler and the log stores
-            throughput(cluster, 4 * measuredMs);
+            throughput(control, 4 * SECONDS.toMillis(seconds)); // warms up the JIT compiler and the log stores
+            throughput(cluster, 4 * SECONDS.toMillis(seconds));
             long alone = 0;
             long beside = 0;
             for (int pair = 0; pair < PAIRS; pair++) {
-                alone += throughput(control, measuredMs);
-                beside += throughput(cluster, measuredMs);
+                alone += throughput(control, SECONDS.toMillis(seconds));
+                beside += throughput(cluster, SECONDS.toMillis(seconds));
             }
             line.put("writes_per_s_alone", alone / PAIRS).put("writes_per_s_beside_idle", beside / PAIRS);
         }
@@ -186,7 +195,7 @@ public final class ScaleBench {
 
     /** Writes once to each of the last groups, one after another. */
     private long medianWriteUs(Cluster cluster) {
-        return IntStream.range(total - SAMPLES, total)
+        return IntStream.range(total() - SAMPLES, total())
                 .mapToLong(group -> {
                     long beginNs = System.nanoTime();
                     cluster.propose(group, cluster.leader(group), PAYLOAD).join();
@@ -197,7 +206,7 @@ public final class ScaleBench {
     }
 
     private void awaitAsleep(Cluster cluster) throws InterruptedException {
-        await(() -> cluster.host(0).info().counters().getOrDefault("replicas_asleep", 0L) == total);
+        await(() -> cluster.host(0).info().counters().getOrDefault("replicas_asleep", 0L) == total());
     }
 
     private static void await(BooleanSupplier condition) throws InterruptedException {

@@ -1,7 +1,6 @@
 package io.flotilla.example.benchmark;
 
 import io.flotilla.config.EngineConfig;
-import java.util.List;
 
 /**
  * What snapshots cost those who write meanwhile, as ratios within one run: see {@link SnapshotRun}. Prints one JSON line. Exits with 0, 1 if the run failed, or 2 if
@@ -10,26 +9,18 @@ import java.util.List;
 public final class SnapshotBench {
     private SnapshotBench() {}
 
-    /** See {@link SnapshotOptions#USAGE}. */
+    /** See {@link SnapshotOptions}. */
     public static void main(String[] arguments) {
-        SnapshotOptions options;
-        try {
-            options = SnapshotOptions.parse(List.of(arguments));
-        } catch (IllegalArgumentException e) {
-            System.err.println(e.getMessage());
-            System.err.print(SnapshotOptions.USAGE);
-            System.exit(2);
-            return;
-        }
+        SnapshotOptions options = Flags.parseOrExit(SnapshotOptions.class, SnapshotOptions::parse, arguments);
         System.exit(run(options) ? 0 : 1);
     }
 
     private static boolean run(SnapshotOptions options) {
         JsonLine line = new JsonLine().put("bench", "snapshots");
         boolean good = false;
-        Directories.makeEmpty(options.directory());
+        Directories.makeEmpty(options.directory);
         try (Cluster cluster =
-                Cluster.open(options.directory(), SnapshotRun.HOSTS, EngineConfig.DEFAULT, Wiring.real())) {
+                Cluster.open(options.directory, SnapshotRun.HOSTS, EngineConfig.DEFAULT, Wiring.real())) {
             good = new SnapshotRun(options, cluster, line).run();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -41,7 +32,7 @@ public final class SnapshotBench {
             Benchmark.putSurroundings(line);
             System.out.println(line);
             System.out.flush();
-            Directories.remove(options.directory());
+            Directories.remove(options.directory);
         }
         return good;
     }

@@ -1,62 +1,63 @@
 package io.flotilla.example.benchmark;
 
+import static io.flotilla.example.benchmark.Flags.requireWithin;
+
 import java.nio.file.Path;
 import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
-/**
- * The settings of a run of {@link SnapshotBench}.
- *
- * @param stateMb MiB of state that a new member is sent
- * @param others groups that are written to meanwhile
- * @param groups small groups that snapshot repeatedly; as many others never do
- * @param snapshotAfter snapshot interval in commands; each replica uses 50 to 100 % of it
- * @param payloadBytes of every command
- * @param window requests outstanding per group
- * @param warmupSeconds of load on each kind of group before anything is measured
- * @param seconds of each measurement
- * @param turns number of alternating measurements with and without snapshots
- * @param directory where the hosts keep their stores; removed before and after the run
- */
-record SnapshotOptions(
-        int stateMb,
-        int others,
-        int groups,
-        int snapshotAfter,
-        int payloadBytes,
-        int window,
-        int warmupSeconds,
-        int seconds,
-        int turns,
-        Path directory) {
-    static final String USAGE = """
-            usage: benchmark.sh snapshots [--name=value ...]
-              --state=1024           MiB of state that a new member is sent
-              --others=48            groups that are written to meanwhile
-              --groups=1000          small groups that snapshot repeatedly; as many others never do
-              --snapshot-after=100   snapshot interval in commands; each replica uses 50 to 100 % of it
-              --payload=16           bytes of a command
-              --window=1             requests outstanding per group
-              --warmup=20            seconds of load on each kind of group before anything is measured
-              --seconds=10           seconds of each measurement
-              --turns=3              number of alternating measurements with and without snapshots
-              --dir=DIR              data directory on the disk to measure; deleted before and after the run
-            """;
+/** The options of {@link SnapshotBench}. */
+@Command(name = "benchmark.sh snapshots", sortOptions = false, showDefaultValues = true)
+final class SnapshotOptions {
+    @Option(names = "--state", description = "MiB of state that a new member is sent.")
+    int stateMb = 1024;
 
-    /** @throws IllegalArgumentException in words for the user */
+    @Option(names = "--others", description = "Groups that are written to meanwhile.")
+    int others = 48;
+
+    @Option(names = "--groups", description = "Small groups that snapshot repeatedly; as many others never do.")
+    int groups = 1000;
+
+    @Option(
+            names = "--snapshot-after",
+            description = "Snapshot interval in commands; a replica uses 50 to 100 %% of it.")
+    int snapshotAfter = 100;
+
+    @Option(names = "--payload", description = "Bytes of a command.")
+    int payloadBytes = 16;
+
+    @Option(names = "--window", description = "Requests outstanding per group.")
+    int window = 1;
+
+    @Option(names = "--warmup", description = "Seconds of load on each kind of group before the measurement.")
+    int warmupSeconds = 20;
+
+    @Option(names = "--seconds", description = "Seconds of each measurement.")
+    int seconds = 10;
+
+    @Option(names = "--turns", description = "Alternating measurements with and without snapshots.")
+    int turns = 3;
+
+    @Option(names = "--dir", description = Flags.DIRECTORY)
+    Path directory = Path.of("examples/target/snapshots").toAbsolutePath();
+
+    /** @throws IllegalArgumentException with a message for the user */
     static SnapshotOptions parse(List<String> arguments) {
-        Flags flags = new Flags(arguments);
-        SnapshotOptions options = new SnapshotOptions(
-                flags.number("state", 1024, 1, 1 << 20),
-                flags.number("others", 48, 1, 1_000_000),
-                flags.number("groups", 1000, 1, 1_000_000),
-                flags.number("snapshot-after", 100, 1, Integer.MAX_VALUE),
-                flags.number("payload", 16, 0, 1 << 20),
-                flags.number("window", 1, 1, 1 << 20),
-                flags.number("warmup", 20, 0, 3600),
-                flags.number("seconds", 10, 1, 3600),
-                flags.number("turns", 3, 1, 1000),
-                Path.of(flags.text("dir", "examples/target/snapshots")).toAbsolutePath());
-        flags.requireAllUsed();
+        SnapshotOptions options = Flags.parse(new SnapshotOptions(), arguments);
+        options.validate();
         return options;
+    }
+
+    private void validate() {
+        requireWithin("--state", stateMb, 1, 1 << 20);
+        requireWithin("--others", others, 1, 1_000_000);
+        requireWithin("--groups", groups, 1, 1_000_000);
+        requireWithin("--snapshot-after", snapshotAfter, 1, Integer.MAX_VALUE);
+        requireWithin("--payload", payloadBytes, 0, 1 << 20);
+        requireWithin("--window", window, 1, 1 << 20);
+        requireWithin("--warmup", warmupSeconds, 0, 3600);
+        requireWithin("--seconds", seconds, 1, 3600);
+        requireWithin("--turns", turns, 1, 1000);
     }
 }

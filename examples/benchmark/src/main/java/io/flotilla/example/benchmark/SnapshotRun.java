@@ -60,27 +60,27 @@ final class SnapshotRun {
         this.options = options;
         this.cluster = cluster;
         this.line = line;
-        this.stateBytes = (long) options.stateMb() << 20;
+        this.stateBytes = (long) options.stateMb << 20;
     }
 
     /** Puts what was found into the line. Blocks. True if every write was answered in the end. */
     boolean run() throws InterruptedException {
-        int groups = options.groups();
-        line.put("state_mb", options.stateMb())
-                .put("others", options.others())
+        int groups = options.groups;
+        line.put("state_mb", options.stateMb)
+                .put("others", options.others)
                 .put("groups", groups)
-                .put("snapshot_after", options.snapshotAfter())
-                .put("payload", options.payloadBytes())
-                .put("window", options.window());
+                .put("snapshot_after", options.snapshotAfter)
+                .put("payload", options.payloadBytes)
+                .put("window", options.window);
         cluster.startGroups(0, groups, SnapshotRun::neverSaved, cluster.inMemory());
         cluster.startGroups(
                 groups,
                 groups,
-                group -> group.withSnapshotAfter(options.snapshotAfter(), Long.MAX_VALUE),
+                group -> group.withSnapshotAfter(options.snapshotAfter, Long.MAX_VALUE),
                 cluster.inMemory());
         int others = 2 * groups;
-        cluster.startGroups(others, options.others(), UnaryOperator.identity(), cluster.onDisk(options.directory()));
-        int firstLarge = others + options.others();
+        cluster.startGroups(others, options.others, UnaryOperator.identity(), cluster.onDisk(options.directory));
+        int firstLarge = others + options.others;
         cluster.startGroups(firstLarge, 2, SnapshotRun::neverSaved, large);
         int all = firstLarge + 2;
         if (!Leaders.await(cluster, all, LEADERS_MS) || Leaders.spread(cluster, all, LEADERS_MS) > 0) {
@@ -90,7 +90,7 @@ final class SnapshotRun {
         Event warmup = () -> Thread.sleep(warmupMs());
         measure(new Writes(), groups, groups, warmup);
         measure(new Writes(), 0, groups, warmup);
-        measure(new Writes(), others, options.others(), warmup);
+        measure(new Writes(), others, options.others, warmup);
         measureStream(others, firstLarge);
         measureMemory(firstLarge + 1);
         measureSmall();
@@ -105,10 +105,10 @@ final class SnapshotRun {
     private void measureStream(int others, int group) throws InterruptedException {
         prepare(group);
         Writes without = new Writes();
-        measure(without, others, options.others(), this::measuredSeconds);
+        measure(without, others, options.others, this::measuredSeconds);
         Writes with = new Writes();
         long[] tookNs = new long[1];
-        measure(with, others, options.others(), () -> {
+        measure(with, others, options.others, () -> {
             long begun = System.nanoTime();
             join(group);
             tookNs[0] = System.nanoTime() - begun;
@@ -127,11 +127,11 @@ final class SnapshotRun {
     }
 
     private void measureSmall() throws InterruptedException {
-        int groups = options.groups();
+        int groups = options.groups;
         Writes without = new Writes();
         Writes with = new Writes();
         long[] made = new long[1];
-        for (int turn = 0; turn < options.turns(); turn++) {
+        for (int turn = 0; turn < options.turns; turn++) {
             awaitRest();
             measure(without, 0, groups, this::measuredSeconds);
             measure(with, groups, groups, () -> {
@@ -144,7 +144,7 @@ final class SnapshotRun {
                 .filter(group -> cluster.host(0).info(Cluster.groupId(group)).firstIndex() > 1)
                 .count();
         line.put("small_compacted", compacted);
-        line.put("small_snapshots_per_s", (double) made[0] / options.turns() / options.seconds());
+        line.put("small_snapshots_per_s", (double) made[0] / options.turns / options.seconds);
         putRatio("small", without, with);
     }
 
@@ -177,13 +177,13 @@ final class SnapshotRun {
 
     /** Writes to the groups {@code [first, first + count)} while something happens. */
     private void measure(Writes writes, int first, int count, Event event) throws InterruptedException {
-        try (Load load = new Load(new GroupRange(cluster, first), count, options.payloadBytes(), false)) {
-            load.open(options.window(), Math.min(SETTLE_MS, warmupMs()));
-            Meter before = Meter.read(options.directory());
+        try (Load load = new Load(new GroupRange(cluster, first), count, options.payloadBytes, false)) {
+            load.open(options.window, Math.min(SETTLE_MS, warmupMs()));
+            Meter before = Meter.read(options.directory);
             load.measure(true);
             event.run();
             load.measure(false);
-            writes.cpuNanos += Meter.read(options.directory()).cpuNanos() - before.cpuNanos();
+            writes.cpuNanos += Meter.read(options.directory).cpuNanos() - before.cpuNanos();
             stuck += load.stop(STOP_MS);
             errors += load.errors();
             writes.latencies.add(load.latencies());
@@ -191,11 +191,11 @@ final class SnapshotRun {
     }
 
     private long warmupMs() {
-        return TimeUnit.SECONDS.toMillis(options.warmupSeconds());
+        return TimeUnit.SECONDS.toMillis(options.warmupSeconds);
     }
 
     private void measuredSeconds() throws InterruptedException {
-        Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds()));
+        Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds));
     }
 
     /** Gives a group its large state, and a log that begins behind the snapshot of it, so that a new member needs that. */

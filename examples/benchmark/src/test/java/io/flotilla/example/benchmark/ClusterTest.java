@@ -75,7 +75,7 @@ final class ClusterTest {
             assertThat(new LoadRun(options, cluster, cluster::fsyncs, cluster::quorumRounds).run(line))
                     .isTrue();
             line.put("metered", cluster.meteredRequests());
-            if (options.sessions()) {
+            if (options.sessions) {
                 long last = cluster.host(0).info(1).appliedIndex();
                 line.put(
                         "last_entry",

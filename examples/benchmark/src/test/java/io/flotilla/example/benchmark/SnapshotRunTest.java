@@ -49,7 +49,7 @@ final class SnapshotRunTest {
 
     @Test
     void mistakesInTheOptionsAreNamed() {
-        assertThat(SnapshotOptions.parse(List.of()).stateMb()).isEqualTo(1024);
+        assertThat(SnapshotOptions.parse(List.of()).stateMb).isEqualTo(1024);
         assertThatThrownBy(() -> SnapshotOptions.parse(List.of("--state=0"))).hasMessageContaining("--state");
         assertThatThrownBy(() -> SnapshotOptions.parse(List.of("--stat=1"))).hasMessageContaining("--stat");
     }

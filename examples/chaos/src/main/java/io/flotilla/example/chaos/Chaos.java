@@ -37,12 +37,12 @@ public final class Chaos {
         this.options = options;
         this.directory = directory;
         this.console = console;
-        Path named = options.history();
+        Path named = options.history;
         this.history = named == null ? directory.resolve("history.jsonl") : named.toAbsolutePath();
         this.deployment = new Deployment(directory, options.nodes(), options.replicas(), options.operator());
     }
 
-    /** See {@link ChaosOptions#USAGE}. */
+    /** See {@link ChaosOptions}. */
     public static void main(String[] arguments) {
         Console console = new Console(System.out);
         int code;
@@ -58,7 +58,7 @@ public final class Chaos {
     static int run(ChaosOptions options, Console console) {
         Chaos chaos;
         try {
-            Path base = Files.createDirectories(options.directory().toAbsolutePath());
+            Path base = Files.createDirectories(options.directory.toAbsolutePath());
             chaos = new Chaos(options, Files.createTempDirectory(base, "run-"), console);
         } catch (IOException e) {
             return cannotBegin(console, "cannot start: " + e);
@@ -103,8 +103,8 @@ public final class Chaos {
 
     private Verdict verdict() {
         Verdict verdict = new Verdict();
-        verdict.figure("seconds", (long) options.seconds());
-        verdict.figure("seed", options.seed());
+        verdict.figure("seconds", (long) options.seconds);
+        verdict.figure("seed", options.seed);
         verdict.figure("nodes", (long) options.nodes());
         return verdict;
     }
@@ -120,19 +120,19 @@ public final class Chaos {
     }
 
     private void play(Verdict verdict) throws IOException, InterruptedException, MalformedHistoryException {
-        console.say("Starting " + options.nodes() + " nodes behind proxies; seed " + options.seed());
+        console.say("Starting " + options.nodes() + " nodes behind proxies; seed " + options.seed);
         deployment.start();
-        console.say("Every group has a leader. Injecting faults under load for " + options.seconds() + " s:");
+        console.say("Every group has a leader. Injecting faults under load for " + options.seconds + " s:");
         try (Recorder recorder = new Recorder(history)) {
-            Workload workload = new Workload(deployment, recorder, options.seed());
-            Nemesis nemesis = new Nemesis(deployment, faults(), options.seed(), console::say);
+            Workload workload = new Workload(deployment, recorder, options.seed);
+            Nemesis nemesis = new Nemesis(deployment, faults(), options.seed, console::say);
             ServiceWatch watch = new ServiceWatch(deployment);
             if (options.operator()) {
                 watch.start();
             }
             workload.start();
             try {
-                nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds()));
+                nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds));
                 console.say("All faults are healed. Reading every key on every node.");
             } catch (Fault.Violation | IOException e) {
                 verdict.wrong(e);
@@ -142,7 +142,7 @@ public final class Chaos {
             watch.finish(verdict);
             int lost = workload.lost();
             recorder.close();
-            if (options.sabotage()) {
+            if (options.sabotage) {
                 Sabotage.changeOneAnswer(history);
             }
             judge(verdict, recorder, workload, nemesis, lost);

@@ -1,129 +1,88 @@
 package io.flotilla.example.chaos;
 
+import static io.flotilla.example.kv.demo.Arguments.require;
+import static io.flotilla.example.kv.demo.Arguments.requireWithin;
+
 import io.flotilla.example.chaos.operator.DuringOperation;
+import io.flotilla.example.kv.demo.Arguments;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
-/**
- * What a run was asked to do.
- *
- * @param seconds how long faults happen
- * @param seed what fixes faults and requests
- * @param nodes how many nodes
- * @param replicas nodes per group; 0 for every node
- * @param operator whether an operator changes the cluster during the faults
- * @param operations the names of the operations that the operator chooses from
- * @param history where the history is written; null for the run's own directory, which stays if something is wrong
- * @param sabotage change one answer in the history behind the run's back, which it must notice
- * @param directory under which this run makes its directory
- */
-record ChaosOptions(
-        int seconds,
-        long seed,
-        int nodes,
-        int replicas,
-        boolean operator,
-        List<String> operations,
-        @Nullable Path history,
-        boolean sabotage,
-        Path directory) {
-    static final String USAGE = """
-        usage: examples/chaos.sh [--seconds=N] [--seed=N] [--nodes=N] [--replicas=N] [--workload=NAME] [--history=FILE]
-                                 [--operations=A,B]
+/** The options of {@link Chaos}. */
+@Command(name = "examples/chaos.sh", sortOptions = false, showDefaultValues = true)
+final class ChaosOptions {
+    @Option(names = "--seconds", paramLabel = "N", description = "Duration of fault injection.")
+    int seconds = 120;
 
-          --seconds=N      duration of fault injection    default: 120
-          --seed=N         seed for faults and requests   default: 1
-          --nodes=N        cluster size, 3 or 5           default: 3
-          --replicas=N     nodes per group; adds moves    default: every node
-          --workload=NAME  faults, or operator on 5 nodes default: faults
-          --history=FILE   file for the client history    default: kept only on failure
-          --operations=A,B the operator's tasks           default: all
-        """;
+    @Option(names = "--seed", paramLabel = "N", description = "Seed for faults and requests.")
+    long seed = 1;
 
-    private static final int MOST_SECONDS = 86_400;
+    @Option(names = "--nodes", paramLabel = "N", description = "Cluster size: 3 (the default) or 5.")
+    private @Nullable Integer nodes;
 
-    /** Reads {@code --name=value}. @throws IllegalArgumentException in words */
+    @Option(names = "--replicas", paramLabel = "3", description = "Nodes per group; adds moves. Default: every node.")
+    private @Nullable Integer replicas;
+
+    @Option(names = "--workload", paramLabel = "NAME", description = "faults, or operator on 5 nodes.")
+    private String workload = "faults";
+
+    @Option(names = "--operations", paramLabel = "A,B", description = "The operator's tasks. Default: all.")
+    private @Nullable String operations;
+
+    @Option(names = "--history", paramLabel = "FILE", description = "The client history. Default: kept on failure.")
+    @Nullable
+    Path history;
+
+    /** Changes one response in the history, to test that the checker detects it. */
+    @Option(names = "--sabotage", hidden = true)
+    boolean sabotage;
+
+    /** The parent of this run's directory. */
+    @Option(names = "--directory", hidden = true)
+    Path directory = Path.of("examples", "target", "chaos");
+
+    /** @throws IllegalArgumentException with a message for the user */
     static ChaosOptions parse(List<String> arguments) {
-        int seconds = 120;
-        long seed = 1;
-        int nodes = 0;
-        int replicas = 0;
-        boolean operator = false;
-        List<String> operations = null;
-        Path history = null;
-        boolean sabotage = false;
-        Path directory = Path.of("examples", "target", "chaos");
-        for (String argument : arguments) {
-            int equals = argument.indexOf('=');
-            String name = equals < 0 ? argument : argument.substring(0, equals);
-            String value = equals < 0 ? "" : argument.substring(equals + 1);
-            switch (name) {
-                case "--seconds" -> seconds = (int) number(name, value, 1, MOST_SECONDS);
-                case "--seed" -> seed = number(name, value, 0, Long.MAX_VALUE);
-                case "--nodes" -> nodes = nodes(value);
-                case "--replicas" -> replicas = (int) number(name, value, 3, 3);
-                case "--workload" -> operator = isOperator(value);
-                case "--operations" -> operations = operations(value);
-                case "--history" -> history = path(name, value);
-                case "--sabotage" -> sabotage = true;
-                case "--directory" -> directory = path(name, value);
-                default -> throw new IllegalArgumentException("unknown option \"" + name + "\"\n" + USAGE);
-            }
-        }
-        if (operator && nodes == 3) {
-            throw new IllegalArgumentException("--workload=operator needs 5 nodes, not 3; omit --nodes");
-        }
-        if (operations != null && !operator) {
-            throw new IllegalArgumentException("--operations needs --workload=operator");
-        }
-        return new ChaosOptions(
-                seconds,
-                seed,
-                operator ? 5 : Math.max(3, nodes),
-                operator ? 3 : replicas,
-                operator,
-                operations == null ? DuringOperation.names() : operations,
-                history,
-                sabotage,
-                directory);
+        ChaosOptions options = Arguments.parse(new ChaosOptions(), arguments);
+        options.validate();
+        return options;
     }
 
-    private static boolean isOperator(String workload) {
-        if (!workload.equals("faults") && !workload.equals("operator")) {
-            throw new IllegalArgumentException("--workload must be faults or operator, not \"" + workload + "\"");
-        }
+    private void validate() {
+        requireWithin("--seconds", seconds, 1, 86_400);
+        requireWithin("--seed", seed, 0, Long.MAX_VALUE);
+        require(nodes() == 3 || nodes() == 5, "--nodes must be 3 or 5, not \"" + nodes + "\"");
+        require(replicas == null || replicas == 3, "--replicas must be 3, not " + replicas);
+        require(
+                operator() || workload.equals("faults"),
+                "--workload must be faults or operator, not \"" + workload + "\"");
+        require(!operator() || nodes() == 5, "--workload=operator needs 5 nodes, not 3; omit --nodes");
+        require(operator() || operations == null, "--operations needs --workload=operator");
+        require(
+                DuringOperation.names().containsAll(operations()),
+                "--operations must list some of " + DuringOperation.names() + ", not \"" + operations + "\"");
+        require(history == null || !history.toString().isEmpty(), "--history needs a value");
+        require(!directory.toString().isEmpty(), "--directory needs a value");
+    }
+
+    /** Whether an operator changes the cluster during the faults. */
+    boolean operator() {
         return workload.equals("operator");
     }
 
-    private static List<String> operations(String value) {
-        List<String> names = List.of(value.split(",", -1));
-        if (!DuringOperation.names().containsAll(names)) {
-            throw new IllegalArgumentException(
-                    "--operations must list some of " + DuringOperation.names() + ", not \"" + value + "\"");
-        }
-        return names;
+    int nodes() {
+        return nodes != null ? nodes : operator() ? 5 : 3;
     }
 
-    private static int nodes(String value) {
-        if (!value.equals("3") && !value.equals("5")) {
-            throw new IllegalArgumentException("--nodes must be 3 or 5, not \"" + value + "\"");
-        }
-        return Integer.parseInt(value);
+    /** Nodes per group; 0 for every node. */
+    int replicas() {
+        return operator() || replicas != null ? 3 : 0;
     }
 
-    private static Path path(String name, String value) {
-        if (value.isEmpty()) {
-            throw new IllegalArgumentException(name + " needs a value\n" + USAGE);
-        }
-        return Path.of(value);
-    }
-
-    private static long number(String name, String value, long low, long high) {
-        if (!value.matches("[0-9]{1,18}") || Long.parseLong(value) < low || Long.parseLong(value) > high) {
-            throw new IllegalArgumentException(
-                    name + " must be a whole number within " + low + ".." + high + ", not \"" + value + "\"");
-        }
-        return Long.parseLong(value);
+    List<String> operations() {
+        return operations == null ? DuringOperation.names() : List.of(operations.split(",", -1));
     }
 }

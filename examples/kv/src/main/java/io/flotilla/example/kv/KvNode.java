@@ -1,9 +1,9 @@
 package io.flotilla.example.kv;
 
-import io.flotilla.example.kv.api.Release;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.Release;
 import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.cluster.KvMetrics;
 import io.flotilla.example.kv.config.KvConfig;
@@ -19,13 +19,13 @@ import io.flotilla.example.kv.node.Joining;
 import io.flotilla.example.kv.node.NodeParts;
 import io.flotilla.example.kv.node.NodeTransport;
 import io.flotilla.example.kv.node.SeedDiscovery;
+import io.flotilla.example.kv.rpc.ThriftLimits;
+import io.flotilla.example.kv.rpc.ThriftServer;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.store.KvStore;
 import io.flotilla.example.kv.store.KvStoreException;
-import io.flotilla.example.kv.rpc.ThriftLimits;
-import io.flotilla.example.kv.rpc.ThriftServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

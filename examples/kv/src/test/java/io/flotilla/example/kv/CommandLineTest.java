@@ -5,11 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.example.kv.api.Release;
-import java.util.regex.Pattern;
 import com.google.gson.JsonParser;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.KeyGroups;
+import io.flotilla.example.kv.api.Release;
 import io.flotilla.example.kv.client.KvClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.agrona.DirectBuffer;
@@ -47,8 +47,8 @@ class CommandLineTest extends NodesTestBase {
         nodes.succeeds(1, "drain", "n2");
         TestNodes.await(() -> assertThat(nodes.succeeds(3, "status"))
                 .containsPattern("n2 .* draining +3 +0 ")
-.containsPattern("(?m)^NODE .* VERSION$")
-.containsPattern("(?m)^n2 .* " + Pattern.quote(Release.VERSION) + "$")
+                .containsPattern("(?m)^NODE .* VERSION$")
+                .containsPattern("(?m)^n2 .* " + Pattern.quote(Release.VERSION) + "$")
                 .contains("drain --undo n2"));
         nodes.succeeds(1, "drain", "--undo", "n2");
         TestNodes.await(() -> assertThat(nodes.status(1).nodes())

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.example.kv.rpc.ThriftLimits;
+import io.flotilla.example.kv.rpc.ThriftServer;
 import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.thrift.Item;
 import io.flotilla.example.kv.thrift.KeyValueException;
@@ -11,8 +13,6 @@ import io.flotilla.example.kv.thrift.Op;
 import io.flotilla.example.kv.thrift.OpKind;
 import io.flotilla.example.kv.thrift.OpReply;
 import io.flotilla.example.kv.thrift.Page;
-import io.flotilla.example.kv.rpc.ThriftLimits;
-import io.flotilla.example.kv.rpc.ThriftServer;
 import io.flotilla.example.kv.thrift.Value;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.flotilla.example.kv.api.Release;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import io.flotilla.example.kv.api.Release;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -150,7 +150,7 @@ class MonitoringTest extends NodesTestBase {
         assertThat(run("", command.toArray(String[]::new)))
                 .contains(
                         ">healthy<",
-"<td>" + Release.VERSION + "</td>",
+                        "<td>" + Release.VERSION + "</td>",
                         "1–10 of 25",
                         "&lt;b&gt;key&lt;/b&gt;",
                         "&lt;img src=x",

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine;
 
 /**
  * Three nodes as processes, a load over HTTP, a kill in the middle of it, a restart, and a look at every acknowledged key on every node.
@@ -30,17 +31,17 @@ public final class Demo {
 
     private Demo(DemoOptions options) throws IOException {
         this.options = options;
-        Path input = options.input();
-        this.records = input == null ? new GeneratedRecords(options.records(), SEED) : InputRecords.read(input);
-        Files.createDirectories(options.directory().toAbsolutePath());
-        this.directory = Files.createTempDirectory(options.directory().toAbsolutePath(), "run-");
-        this.cluster = new Cluster(directory, options.groups(), options.thrift());
+        Path input = options.input;
+        this.records = input == null ? new GeneratedRecords(options.records, SEED) : InputRecords.read(input);
+        Files.createDirectories(options.directory.toAbsolutePath());
+        this.directory = Files.createTempDirectory(options.directory.toAbsolutePath(), "run-");
+        this.cluster = new Cluster(directory, options.groups, options.thrift);
     }
 
-    /** See {@link DemoOptions#USAGE}. */
+    /** See {@link DemoOptions}. */
     public static void main(String[] arguments) {
         if (List.of(arguments).contains("--help")) {
-            System.out.print(DemoOptions.USAGE);
+            CommandLine.usage(new DemoOptions(), System.out);
             return;
         }
         int code;
@@ -76,22 +77,22 @@ public final class Demo {
 
     /** Leaves nothing behind, unless the nodes were to be kept and the demo came to its end. Runs on Ctrl-C too. */
     private synchronized void cleanUp() {
-        if (!finished || !options.keep()) {
+        if (!finished || !options.keep) {
             cluster.remove();
         }
     }
 
     private boolean play() throws IOException {
-        say("Starting three nodes with " + options.groups() + " Raft groups; data in " + directory);
+        say("Starting three nodes with " + options.groups + " Raft groups; data in " + directory);
         for (NodeProcess node : cluster.nodes()) {
             node.start();
         }
         for (NodeProcess node : cluster.nodes()) {
             node.awaitReady(START_SECONDS);
         }
-        say("Every group has a leader. Writing " + records.words() + " through " + options.clients()
+        say("Every group has a leader. Writing " + records.words() + " through " + options.clients
                 + " clients; every acknowledged write is fsynced on two nodes at least.");
-        Load load = new Load(records, cluster.nodes(), options.groups(), options.clients());
+        Load load = new Load(records, cluster.nodes(), options.groups, options.clients);
         long begin = System.nanoTime();
         load.start();
         awaitAcked(load, records.count() / 3, begin);
@@ -105,7 +106,7 @@ public final class Demo {
         awaitAcked(load, records.count(), begin);
         double seconds = (System.nanoTime() - begin) / 1e9;
         victim.awaitReady(START_SECONDS);
-        if (options.sabotage()) {
+        if (options.sabotage) {
             removeOneKey();
         }
         return report(load, seconds);
@@ -152,7 +153,7 @@ public final class Demo {
         for (NodeProcess node : cluster.nodes()) {
             say("Reading all " + records.count() + " keys on node " + node.id() + ".");
             Verification verification = new Verification(records, node);
-            verification.start(options.clients());
+            verification.start(options.clients);
             awaitRead(verification);
             lost = Math.max(lost, verification.wrong());
             if (verification.wrong() + verification.unread() == 0 && verification.right() == records.count()) {
@@ -174,7 +175,7 @@ public final class Demo {
         boolean good = load.failed() == 0 && load.acked() == records.count() && lost == 0 && verified == 3;
         tell(load, seconds, lost, good);
         finished = true;
-        if (options.keep()) {
+        if (options.keep) {
             tellWhatToTry();
         }
         System.out.println(Json.write(figures));

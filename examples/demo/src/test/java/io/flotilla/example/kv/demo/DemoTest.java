@@ -54,7 +54,11 @@ class DemoTest {
         try (Stream<Path> all = Files.walk(directory)) {
             file = all.filter(path -> path.endsWith("nodes.json")).findFirst().orElseThrow();
         }
-        List<?> nodes = new GsonBuilder().setStrictness(Strictness.STRICT).setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE).create().fromJson(Files.readString(file), List.class);
+        List<?> nodes = new GsonBuilder()
+                .setStrictness(Strictness.STRICT)
+                .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)
+                .create()
+                .fromJson(Files.readString(file), List.class);
         assertThat(nodes).hasSize(3);
         List<ProcessHandle> running = new ArrayList<>();
         try {
@@ -91,14 +95,14 @@ class DemoTest {
     @Test
     void thriftIsServedByEachNodeWhenItIsAskedForAndNotOtherwise() throws IOException {
         DemoOptions asked = DemoOptions.parse(List.of("--keep", "--thrift"));
-        Cluster cluster = new Cluster(directory, 1, asked.thrift());
+        Cluster cluster = new Cluster(directory, 1, asked.thrift);
         String described = Files.readString(cluster.describe());
 
         assertThat(cluster.thriftPorts())
                 .hasSize(3)
                 .allSatisfy(port -> assertThat(described)
                         .contains("\"thrift\":\"127.0.0.1:" + port + "\"", "\"--thrift.port=" + port + "\""));
-        boolean otherwise = DemoOptions.parse(List.of("--keep")).thrift();
+        boolean otherwise = DemoOptions.parse(List.of("--keep")).thrift;
         assertThat(Files.readString(new Cluster(directory, 1, otherwise).describe()))
                 .doesNotContain("\"thrift\":", "--thrift.port");
     }
@@ -138,5 +142,10 @@ class DemoTest {
                 .isThrownBy(() -> DemoOptions.parse(List.of("--records", "many")))
                 .withMessageContaining("--records")
                 .withMessageContaining("many");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> DemoOptions.parse(List.of("--clients=901")))
+                .withMessageContaining("--clients must be within 1..900");
+        assertThat(DemoOptions.parse(List.of("--groups", "1", "--groups=2")).groups)
+                .isEqualTo(2);
     }
 }

@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.api;
 
-import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a node reports about itself.

@@ -1,12 +1,12 @@
 package io.flotilla.example.kv.cli;
 
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.NodeReport;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -25,7 +25,8 @@ final class StatusCommand extends ClusterAction {
             return listGroups();
         }
         ClusterStatus status = cluster.result("GET", "/raft/status", ClusterStatus.class);
-        Table nodes = new Table("NODE", "ADDRESS", "ZONE", "STATE", "REPLICAS", "LEADERS", "DISK", "RECLAIMABLE", "VERSION");
+        Table nodes =
+                new Table("NODE", "ADDRESS", "ZONE", "STATE", "REPLICAS", "LEADERS", "DISK", "RECLAIMABLE", "VERSION");
         for (ClusterStatus.Node node : status.nodes()) {
             NodeReport report = node.report();
             nodes.row(
@@ -37,7 +38,7 @@ final class StatusCommand extends ClusterAction {
                     node.leaders(),
                     report == null ? "-" : size(report.diskBytes()),
                     report == null ? "-" : size(report.reclaimableBytes()),
- version(report));
+                    version(report));
         }
         StringBuilder text = new StringBuilder("Cluster " + status.deployment() + ": " + status.groups()
                 + " groups, each on " + (status.replicas() == 0 ? "every node" : status.replicas() + " nodes") + "; "

@@ -168,7 +168,8 @@ record ClusterState(
                     isOutdated(id)
                             ? new ClusterStatus.Problem(
                                     "warning",
-                                    id + " runs release 0.2 or earlier, or is still starting, so this status is incomplete",
+                                    id
+                                            + " runs release 0.2 or earlier, or is still starting, so this status is incomplete",
                                     "finish the upgrade")
                             : new ClusterStatus.Problem(
                                     "error",

@@ -1,6 +1,5 @@
 package io.flotilla.example.kv.cluster;
 
-import io.flotilla.example.kv.api.Release;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
@@ -8,6 +7,7 @@ import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.NodeReport;
+import io.flotilla.example.kv.api.Release;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.store.KvStore;

@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.rpc;
 
-import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.server.Conversation;
 import io.flotilla.example.kv.server.SenderWatch;
+import io.flotilla.example.kv.thrift.KeyValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;

@@ -2,7 +2,6 @@ package io.flotilla.example.kv.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.example.kv.thrift.KeyValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

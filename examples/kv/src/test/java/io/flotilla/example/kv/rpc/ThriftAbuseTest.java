@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.FakeKvService;
 import io.flotilla.example.kv.server.Patience;
+import io.flotilla.example.kv.thrift.KeyValue;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -5,13 +5,13 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.example.kv.FakeKvService;
+import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Outcome;
 import io.flotilla.example.kv.thrift.Value;
-import io.flotilla.FlotillaException;
-import io.flotilla.example.kv.FakeKvService;
-import io.flotilla.example.kv.store.KvCommand;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.stream.Stream;

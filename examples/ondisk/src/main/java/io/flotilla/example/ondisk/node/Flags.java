@@ -1,17 +1,19 @@
 package io.flotilla.example.ondisk.node;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
-/** Flags as Go's programs have them: {@code -name value}, {@code -name=value}, either with a second dash. What is wrong is said by an {@link IllegalArgumentException}. */
+/**
+ * Flags in the style of Go: {@code -name value} or {@code -name=value}, with one or two dashes. A mistake is an
+ * {@link IllegalArgumentException}.
+ */
 public final class Flags {
-    private final Map<String, String> values;
+    private final CommandSpec spec = CommandSpec.create();
 
-    private Flags(Map<String, String> values) {
-        this.values = values;
-    }
+    private Flags() {}
 
     /**
      * Reads a command line.
@@ -19,33 +21,30 @@ public final class Flags {
      * @param defaults every flag with its default; empty if it must be given
      */
     public static Flags parse(List<String> arguments, Map<String, String> defaults) {
-        Map<String, String> values = new LinkedHashMap<>(defaults);
-        for (int i = 0; i < arguments.size(); i++) {
-            String argument = arguments.get(i);
-            String name = argument.replaceFirst("^--?", "").replaceFirst("(?s)=.*", "");
-            if (!argument.startsWith("-") || !defaults.containsKey(name)) {
-                throw new IllegalArgumentException("unknown flag \"" + argument + "\"; valid flags: -"
-                        + String.join(", -", new TreeSet<>(defaults.keySet())));
-            }
-            if (argument.contains("=")) {
-                values.put(name, argument.substring(argument.indexOf('=') + 1));
-            } else if (++i < arguments.size()) {
-                values.put(name, arguments.get(i));
-            } else {
-                throw new IllegalArgumentException("-" + name + " needs a value");
-            }
+        Flags flags = new Flags();
+        defaults.forEach((name, value) -> flags.spec.addOption(OptionSpec.builder("-" + name, "--" + name)
+                .type(String.class)
+                .initialValue(value)
+                .build()));
+        try {
+            new CommandLine(flags.spec)
+                    .setOverwrittenOptionsAllowed(true)
+                    .setExpandAtFiles(false)
+                    .parseArgs(arguments.toArray(String[]::new));
+        } catch (CommandLine.ParameterException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
-        values.forEach((name, value) -> {
-            if (value.isEmpty()) {
+        for (String name : defaults.keySet()) {
+            if (flags.text(name).isEmpty()) {
                 throw new IllegalArgumentException("-" + name + " must be given");
             }
-        });
-        return new Flags(values);
+        }
+        return flags;
     }
 
     /** The value of a flag. */
     public String text(String name) {
-        return values.getOrDefault(name, "");
+        return spec.findOption(name).getValue();
     }
 
     /** The value of a flag that is a number within {@code [lowest, highest]}. */

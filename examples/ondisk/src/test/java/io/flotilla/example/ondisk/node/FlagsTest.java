@@ -32,11 +32,11 @@ class FlagsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             -dir x           | -node must be given
-            -node            | -node needs a value
+            -node            | Missing required parameter for option '--node'
             -node=           | -node must be given
-            -nodes 1         | unknown flag "-nodes"; valid flags: -dir, -node
-            node 1           | unknown flag "node"
-            -node 1 2        | unknown flag "2"
+            -nodes 1         | Unknown options: '-nodes'
+            node 1           | Unmatched arguments from index 0: 'node'
+            -node 1 2        | Unmatched argument at index 2: '2'
             -node 0          | -node must be a number within 1..9, not "0"
             -node 10         | -node must be a number
             -node x          | -node must be a number
