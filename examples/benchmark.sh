@@ -31,7 +31,7 @@ case "${1:-}" in
   scale) shift; main=ScaleBench ;;
   overload) shift; main=OverloadBench ;;
   save) shift; main=SaveBench ;;
-  # What is outside the heap can be told only when all of the heap has been touched.
+  # Off-heap memory can be measured only if the whole heap is pre-touched.
   snapshots) shift; main=SnapshotBench; heap+=(-XX:+AlwaysPreTouch) ;;
 esac
 exec "$java" "${heap[@]}" "${flags[@]}" "${extra[@]}" -cp "$classpath" "io.flotilla.example.benchmark.$main" "$@"

@@ -24,7 +24,7 @@ show_progress() {
 # use_example NAME DESCRIPTION [OTHER ...]: builds examples/NAME if it, the library, the history checker or the OTHER
 # examples it depends on have changed. Sets $module and $classpath.
 use_example() {
-  local name=$1 words=$2
+  local name=$1 description=$2
   shift 2
   local each sources=(statemachine raft-core raft-logdb raft-transport "examples/$name")
   for each; do sources+=("examples/$each"); done
@@ -35,10 +35,10 @@ use_example() {
       \( -path '*/src/main/*' -o -path '*/io/flotilla/history/*.java' -o -name pom.xml \) -newer "$stamp" -print -quit)" ]; then
     return 0
   fi
-  echo "building $words (without tests and checks; mvn -B verify runs them)" >&2
-  rm -rf "$module/target/lib" # jars of a version that is no longer used would be on the class path too
+  echo "building $description (without tests and checks; mvn -B verify runs them)" >&2
+  rm -rf "$module/target/lib" # keeps outdated jars off the class path
   mkdir -p "$module/target"
-  touch "$stamp.new" # what changes during the build is built next time
+  touch "$stamp.new" # files that change during the build trigger the next one
   local log=$module/target/build.log started=$SECONDS
   # The marker makes the next normal build recompile the module with all checks (profile after-unchecked-build).
   for each in "${sources[@]}" raft-core/micrometer examples/kv/client; do

@@ -5,7 +5,7 @@
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-# A relative path means the caller's directory, whatever the demo runs in.
+# Resolves a relative path against the caller's directory.
 absolute() { case $1 in /* | '') echo "$1" ;; *) echo "$PWD/$1" ;; esac; }
 arguments=()
 while [ $# -gt 0 ]; do
@@ -18,7 +18,7 @@ while [ $# -gt 0 ]; do
 done
 
 use_example demo "the key-value store and its demos" kv
-# So that a file may have any name. The quick compiler, because the run is short (NodeProcess says more).
+# UTF-8 allows any file name. Only the C1 compiler is used, because the run is short; see NodeProcess.
 use_utf8
 exec "$java" "${flags[@]}" -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
   -cp "$classpath" io.flotilla.example.kv.demo.Demo \

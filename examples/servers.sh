@@ -11,7 +11,7 @@ program+=(-Dio.netty.leakDetection.level=disabled)
 package=io.flotilla.example.ondisk
 servers=()
 
-# begin NAME: makes an empty directory for this run, $data. It and all servers are gone when the script ends.
+# begin NAME: makes an empty directory for this run, $data. On exit, the script stops all servers and deletes it.
 begin() {
   mkdir -p "$root/examples/target"
   data=$(mktemp -d "$root/examples/target/$1.XXXXXX")

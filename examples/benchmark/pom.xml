@@ -30,7 +30,7 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- What the scripts put on the class path, beside this module's classes. -->
+      <!-- Copies the dependencies for the scripts' class path. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -11,12 +11,12 @@
     <!-- The nodes, and the classes that start and query them. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-demo</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
-    <!-- Histories and their checker: part of the testing kit, and the product of this module. -->
+    <!-- The history format and the linearizability checker, from the test kit. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><version>${project.version}</version><type>test-jar</type><scope>compile</scope></dependency>
   </dependencies>
   <build>
     <plugins>
-      <!-- What the scripts put on the class path, beside this module's classes. -->
+      <!-- Copies the dependencies for the scripts' class path. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -28,7 +28,7 @@
 
   <build>
     <plugins>
-      <!-- What thrift made of src/main/thrift/ondisk.thrift, which says how. -->
+      <!-- Generated from src/main/thrift/ondisk.thrift by src/generated/regenerate.sh. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
@@ -42,7 +42,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- What the scripts put on the class path, beside this module's classes. -->
+      <!-- Copies the dependencies for the scripts' class path. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -18,8 +18,8 @@ import org.lmdbjava.PutFlags;
 import org.lmdbjava.Txn;
 
 /**
- * What LMDB can do at best with a batch: all its entries, each behind group, index and length, in one value under a rising number; the oldest batch
- * is deleted along. Nothing in it could be found again. Owned by one thread.
+ * The best case for LMDB: each batch is one value under an increasing key, and the same transaction deletes the oldest
+ * batch. Each entry has a header of group, index and length, but there is no index to find it. Owned by one thread.
  */
 final class BatchLog implements SaveTarget {
     private static final int HEAD_LENGTH = Long.BYTES + Long.BYTES + Integer.BYTES;

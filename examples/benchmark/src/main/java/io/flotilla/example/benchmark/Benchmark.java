@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * Runs one workload on three hosts in this JVM and prints one JSON line. Exits with 0, 1 if the run failed or replicas differ, or 2 if the command line
- * makes no sense.
+ * Runs one workload on three hosts in this JVM, and prints one JSON line. Exits with 0 on success, 1 if the run failed
+ * or replicas differ, and 2 for invalid arguments.
  */
 public final class Benchmark {
     private static final long LEADERS_MS = 120_000;
@@ -83,7 +83,7 @@ public final class Benchmark {
         }
     }
 
-    /** Nobody asks for anything: what has no meaning then is null. */
+    /** Measures idle groups. Per-request figures are null. */
     private void rest(Cluster cluster) throws InterruptedException {
         // Reading the counters visits every group and makes work for the JIT compiler, so it is part of the warm-up.
         long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
@@ -140,7 +140,7 @@ public final class Benchmark {
         putSurroundings(line);
     }
 
-    /** Puts what the figures of a run depend on besides its options. */
+    /** Adds the JDK, CPU and operating system to the result. */
     static void putSurroundings(JsonLine line) {
         line.put("jdk", System.getProperty("java.vendor") + " " + System.getProperty("java.version"))
                 .put("cores", Runtime.getRuntime().availableProcessors())

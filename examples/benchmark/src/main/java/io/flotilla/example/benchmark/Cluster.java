@@ -21,7 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Hosts in this process, three or more, that share nothing but the process: each has a directory, a log store and sockets of its own. */
+/** Three or more hosts in this process, each with its own directory, log store and sockets. */
 final class Cluster implements Target, AutoCloseable {
     private static final String DEPLOYMENT = "benchmark";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -74,7 +74,7 @@ final class Cluster implements Target, AutoCloseable {
     /**
      * Starts the replicas of the groups {@code [first, first + count)} on the first three hosts, each host in a thread of its own. Blocks.
      *
-     * @param settings what is not to be as by default
+     * @param settings adjusts the default configuration of each group
      */
     void startGroups(int first, int count, UnaryOperator<GroupConfig> settings, StateMachineFactory factory) {
         Map<Long, String> founders = new TreeMap<>();
@@ -116,12 +116,12 @@ final class Cluster implements Target, AutoCloseable {
         return metrics == null ? 0 : metrics.requests();
     }
 
-    /** Machines that count in memory. */
+    /** Returns a factory of in-memory counting state machines. */
     StateMachineFactory inMemory() {
         return StateMachineFactory.concurrent(this::machine);
     }
 
-    /** A host, counted from 0. */
+    /** Returns a host by its zero-based index. */
     NodeHost host(int number) {
         return hosts.get(number);
     }
@@ -157,12 +157,12 @@ final class Cluster implements Target, AutoCloseable {
         return machine == null ? -1 : machine.count();
     }
 
-    /** Flushes to the device that the log stores of all hosts asked for since they were opened. */
+    /** Returns the fsyncs of all log stores since they were opened. */
     long fsyncs() {
         return hosts.stream().mapToLong(host -> host.info().store().syncs()).sum();
     }
 
-    /** Rounds of ReadIndex that the leaders of all hosts ran. */
+    /** Returns the ReadIndex quorum confirmations of all hosts. */
     long quorumRounds() {
         return hosts.stream()
                 .mapToLong(host -> host.info().counters().getOrDefault("read_rounds", 0L))
@@ -192,7 +192,7 @@ final class Cluster implements Target, AutoCloseable {
         return hosts.stream().mapToLong(host -> host.info().store().fileBytes()).sum();
     }
 
-    /** Closes the hosts, the last one first. Blocks, bounded in time. */
+    /** Closes the hosts in reverse order. Blocks for a bounded time. */
     @Override
     public void close() {
         if (metrics != null) {
@@ -226,7 +226,7 @@ final class Cluster implements Target, AutoCloseable {
         hosts.forEach(host -> host.setAddresses(addresses));
     }
 
-    /** Machines that count in a file of their own, below the directory of their host. */
+    /** Returns a factory of counting state machines that each have a file in their host's directory. */
     StateMachineFactory onDisk(Path directory) {
         return StateMachineFactory.onDisk((groupId, replicaId) -> {
             Path files = directory.resolve(hostId((int) replicaId - 1)).resolve("machines");
@@ -243,7 +243,7 @@ final class Cluster implements Target, AutoCloseable {
         return machine;
     }
 
-    /** The id of a group that is counted from 0. */
+    /** Converts a zero-based index to a group id. */
     static long groupId(int group) {
         return group + 1L;
     }
@@ -252,7 +252,7 @@ final class Cluster implements Target, AutoCloseable {
         return groupId * (REPLICAS + 1) + replicaId;
     }
 
-    /** The id of a host that is counted from 0. */
+    /** Converts a zero-based index to a host id. */
     static String hostId(int replica) {
         return "host-" + (replica + 1);
     }

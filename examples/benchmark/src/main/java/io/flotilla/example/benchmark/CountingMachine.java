@@ -13,11 +13,14 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 
-/** Counts commands and keeps the last one: as little as a state machine can do. Never blocks. */
+/** A minimal state machine that counts commands and keeps the last one. Never blocks. */
 final class CountingMachine implements ConcurrentStateMachine<Long> {
-    /** Written by updates alone. */
+    /** Written only by updates. */
     private volatile long count;
-    /** The last command of the newest batch, in {@code [0, lastLength)}; guarded by the exclusion of updates. */
+    /**
+     * The last command of the newest batch, in {@code [0, lastLength)}. Updates never run concurrently, so it needs no
+     * lock.
+     */
     private byte[] last = new byte[16];
 
     private int lastLength;
@@ -35,7 +38,7 @@ final class CountingMachine implements ConcurrentStateMachine<Long> {
         count = next;
     }
 
-    /** Answers how many commands were applied, whatever is asked. */
+    /** Returns the count for any query. */
     @Override
     public Object lookup(Object query) {
         return count;
@@ -56,7 +59,7 @@ final class CountingMachine implements ConcurrentStateMachine<Long> {
         count = new DataInputStream(in).readLong();
     }
 
-    /** Goes on from a count that was kept. By whoever excludes updates. */
+    /** Restores the count. No update may run during the call. */
     void set(long kept) {
         count = kept;
     }

@@ -7,11 +7,11 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** The directories of a run: empty when it begins, gone when it ends. */
+/** Creates and deletes the data directories of a run. */
 final class Directories {
     private Directories() {}
 
-    /** Makes {@code directory} and empties it. */
+    /** Creates {@code directory}, or empties it if it exists. */
     static void makeEmpty(Path directory) {
         remove(directory);
         try {
@@ -21,7 +21,7 @@ final class Directories {
         }
     }
 
-    /** Removes {@code directory} and everything below it; nothing if it is not there. */
+    /** Deletes a directory tree if it exists. */
     static void remove(Path directory) {
         if (!Files.exists(directory)) {
             return;

@@ -16,15 +16,14 @@ import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
 /**
- * A {@link CountingMachine} that keeps its count on disk, so that the engine may forget log entries behind it. Nothing is written until
- * {@link #sync}; its state is then written, and forced, into one of two slots in turn, so that a torn write leaves the one before.
+ * A {@link CountingMachine} that persists its count, so that the engine can compact the log. Only {@link #sync} writes.
+ * It alternates between two slots, so that a torn write leaves the previous state intact.
  *
  * <pre>
  *   slot = { applied index (8), count (8), crc32c of both (4) }, SLOT_BYTES apart
  * </pre>
  */
 final class DurableCountingMachine implements OnDiskStateMachine<DurableCountingMachine.State> {
-    /** A point in time. */
     record State(long appliedIndex, long count) {}
 
     private static final int SLOT_BYTES = 4096;
@@ -38,12 +37,11 @@ final class DurableCountingMachine implements OnDiskStateMachine<DurableCounting
     private int slot;
     private volatile boolean closed;
 
-    /** A machine whose state is in {@code file}, which is made at the first sync. */
+    /** @param file holds the state; created at the first sync */
     DurableCountingMachine(Path file) {
         this.file = file;
     }
 
-    /** What is counted. */
     CountingMachine counting() {
         return counting;
     }

@@ -8,7 +8,7 @@ import jdk.jfr.Configuration;
 import jdk.jfr.Recording;
 import org.jspecify.annotations.Nullable;
 
-/** A flight recording of the measured interval, if one is wanted. */
+/** An optional flight recording of the measured interval. */
 final class FlightRecording {
     private final @Nullable Recording recording;
     private final @Nullable Path file;
@@ -18,7 +18,7 @@ final class FlightRecording {
         this.file = file;
     }
 
-    /** Starts recording into {@code file}; nothing if it is null. */
+    /** Starts recording into {@code file}. Does nothing if it is null. */
     static FlightRecording begin(@Nullable Path file) {
         if (file == null) {
             return new FlightRecording(null, null);

@@ -3,17 +3,17 @@ package io.flotilla.example.benchmark;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One group under load: who leads it, and what it answered. Answers are counted per replica that gave them, because one replica completes the
- * requests of a group one after the other: so nothing here is shared by two writers, and the count costs next to nothing.
+ * The leader and the completion counts of one group under load. Completions are counted per replica, because a replica
+ * completes a group's requests in sequence, so each counter has a single writer.
  */
 final class GroupLoad {
     private static final int SEQUENCE_BYTES = 8;
 
-    /** What one replica answered; written by the thread that completes its requests. */
+    /** The counts of one replica, written by the thread that completes its requests. */
     private static final class Answers {
         /** Requests completed since the load began. */
         private long completed;
-        /** Those of the measured interval. */
+        /** Requests completed in the measured interval. */
         private long measured;
     }
 
@@ -36,7 +36,7 @@ final class GroupLoad {
         return number;
     }
 
-    /** The replica to ask; -1 while none is known. */
+    /** Returns the leader's replica; -1 if it is unknown. */
     int leader() {
         return leader;
     }
@@ -45,14 +45,14 @@ final class GroupLoad {
         leader = -1;
     }
 
-    /** True if the leader was another one before. */
+    /** Sets the leader, and returns whether it changed. */
     boolean learnLeader(int replica) {
         boolean changed = leader != replica;
         leader = replica;
         return changed;
     }
 
-    /** A new array for every proposal, with a number at its beginning. */
+    /** Returns a new payload that starts with a sequence number. */
     byte[] nextPayload() {
         byte[] payload = new byte[payloadBytes];
         long value = sequence.getAndIncrement();
@@ -62,7 +62,6 @@ final class GroupLoad {
         return payload;
     }
 
-    /** Counts an answer. */
     void completed(int replica, boolean measured) {
         Answers mine = answers[replica];
         mine.completed++;

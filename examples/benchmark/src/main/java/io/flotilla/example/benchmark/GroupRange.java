@@ -3,10 +3,9 @@ package io.flotilla.example.benchmark;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Some of a target's groups, so that a load touches no others.
+ * A view of a target that starts at one of its groups, so that a load uses only that range.
  *
- * @param all the target
- * @param first its group that is number 0 here
+ * @param first the group that has index 0 in this view
  */
 record GroupRange(Target all, int first) implements Target {
     @Override

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One flat JSON object on one line, its keys in the order in which they were put. */
+/** A flat JSON object on one line, with its keys in insertion order. */
 final class JsonLine {
     private static final double PRECISE_BELOW = 100;
     private static final double THOUSANDTHS = 1000;

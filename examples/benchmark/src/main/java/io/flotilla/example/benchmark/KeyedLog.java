@@ -19,12 +19,12 @@ import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
 
 /**
- * The plain layout that the journal is compared with: an LMDB value for every entry under (group, index), a transaction for every batch, in the same
- * safe mode. Knows nothing of terms, overwrites or recovery. Owned by one thread.
+ * The plain layout that the journal is compared with: one LMDB value per entry, keyed by group and index, and one
+ * synchronous transaction per batch. It has no terms, truncation or recovery. Owned by one thread.
  */
 final class KeyedLog implements SaveTarget {
     static final long MAP_BYTES = 1L << 38;
-    /** Durable commits, as the log store has them. */
+    /** The same flags as the log store, with durable commits. */
     static final EnvFlags[] FLAGS = {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD};
 
     private static final int KEY_LENGTH = 16;

@@ -17,7 +17,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A state as large as the last command says, which takes no memory: its bytes follow from their place. So what a host spends on a snapshot of it is the engine's.
+ * A state machine whose size is set by the last command. Its bytes are generated on demand, so any memory that a
+ * snapshot uses is the engine's.
  */
 final class LargeMachine implements ConcurrentStateMachine<Long> {
     private static final int BLOCK_BYTES = 64 << 10;
@@ -42,7 +43,7 @@ final class LargeMachine implements ConcurrentStateMachine<Long> {
         }
     }
 
-    /** Answers how long the state is, whatever is asked. */
+    /** Returns the size of the state for any query. */
     @Override
     public Object lookup(Object query) {
         return length;

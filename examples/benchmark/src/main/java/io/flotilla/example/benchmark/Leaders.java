@@ -3,10 +3,10 @@ package io.flotilla.example.benchmark;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Waits for leaders, and puts them where the load wants them. */
+/** Waits for leaders, and spreads them over the hosts. */
 final class Leaders {
     private static final int POLL_MS = 2;
-    /** Polling many groups must not take the processor from them. */
+    /** Slows the polling of many groups, so that it leaves them enough CPU. */
     private static final int GROUPS_PER_POLL_MS = 200;
 
     private static final int MOVE_AGAIN_MS = 1000;
@@ -27,7 +27,10 @@ final class Leaders {
         return true;
     }
 
-    /** Moves the leader of group g to replica g mod 3. Blocks; returns how many are elsewhere after {@code timeoutMs}. */
+    /**
+     * Moves the leader of group g to replica g mod 3. Blocks. Returns the number of leaders that are still misplaced
+     * after {@code timeoutMs}.
+     */
     static int spread(Target target, int groups, long timeoutMs) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         long[] askAgainNs = new long[groups];
@@ -44,7 +47,7 @@ final class Leaders {
                 elsewhere++;
                 if (leader >= 0 && (moves[g] == null || (moves[g].isDone() && now > askAgainNs[g]))) {
                     askAgainNs[g] = now + TimeUnit.MILLISECONDS.toNanos(MOVE_AGAIN_MS);
-                    // A refusal is not an error here: the group is looked at again below.
+                    // A failed transfer is retried in a later pass.
                     moves[g] = target.moveLeader(g, wanted).exceptionally(refusal -> null);
                 }
             }

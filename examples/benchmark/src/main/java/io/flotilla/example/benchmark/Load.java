@@ -10,12 +10,12 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A closed loop: every group has W {@link Slot}s with one request outstanding each, and the completion of one issues the next. Requests go to the
- * leader's replica; after an error a slot waits for a moment and asks again who leads.
+ * A closed loop: each group has W {@link Slot}s with one outstanding request each, and a completion issues the next
+ * request. Requests go to the leader's replica. After an error, a slot pauses and looks up the leader again.
  */
 final class Load implements AutoCloseable {
     private static final int RETRY_MS = 20;
-    /** Leaders are asked for every so many retries, whether there are errors or not. */
+    /** All leaders are refreshed after this many timer ticks, even without errors. */
     private static final int LEADERS_TURNS = 25;
 
     private static final int RAMP_STEP_MS = 100;
@@ -30,14 +30,13 @@ final class Load implements AutoCloseable {
     /** Slots that wait for a leader. */
     private final Queue<Slot> parked = new ConcurrentLinkedQueue<>();
 
-    /** Looks after parked slots and moving leaders. */
+    /** Resumes parked slots and refreshes the leaders. */
     private final Thread timer = new Thread(this::watch, "load-timer");
 
     private volatile boolean measuring;
     private volatile boolean stopped;
     private volatile @Nullable Throwable lastError;
 
-    /** A load of {@code groupCount} groups that has not begun. */
     Load(Target target, int groupCount, int payloadBytes, boolean reading) {
         this.target = target;
         this.reading = reading;
@@ -47,7 +46,10 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Opens the window step by step over about {@code rampMs}: a cold JVM that gets all at once takes its leaders down. Blocks meanwhile. */
+    /**
+     * Opens the window gradually over about {@code rampMs}, because the full load on a cold JVM causes elections.
+     * Blocks.
+     */
     void open(int window, long rampMs) throws InterruptedException {
         timer.setDaemon(true);
         timer.start();
@@ -64,12 +66,12 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Begins or ends the measured interval: what completes within it counts. */
+    /** Starts or ends the measured interval. Requests that complete within it are counted. */
     void measure(boolean on) {
         measuring = on;
     }
 
-    /** Lets every slot end with its outstanding request. Returns how many had not ended after {@code waitMs}. */
+    /** Stops issuing requests. Returns the number of slots whose request is still outstanding after {@code waitMs}. */
     int stop(long waitMs) throws InterruptedException {
         stopped = true;
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
@@ -103,12 +105,12 @@ final class Load implements AutoCloseable {
         return errors.sum();
     }
 
-    /** How often a group was seen with another leader than before. */
+    /** Returns the number of observed leader changes. */
     long leaderChanges() {
         return leaderChanges.get();
     }
 
-    /** The newest failure in words; empty when nothing failed. */
+    /** Returns the latest failure; empty if there was none. */
     String lastError() {
         Throwable error = lastError;
         return error == null ? "" : error.toString();

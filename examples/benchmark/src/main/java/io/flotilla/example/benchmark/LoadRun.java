@@ -20,14 +20,14 @@ final class LoadRun {
     private final long agreeMs;
 
     /**
-     * @param fsyncs flushes that the log stores asked for until now
-     * @param quorumRounds rounds of ReadIndex until now; -1 if nobody counts them
+     * @param fsyncs the log stores' total fsyncs
+     * @param quorumRounds the total ReadIndex quorum confirmations; -1 if they are not counted
      */
     LoadRun(Options options, Target target, LongSupplier fsyncs, LongSupplier quorumRounds) {
         this(options, target, fsyncs, quorumRounds, AGREE_MS);
     }
 
-    /** The same with another patience for replicas to agree. */
+    /** @param agreeMs how long to wait for the replicas to converge */
     LoadRun(Options options, Target target, LongSupplier fsyncs, LongSupplier quorumRounds, long agreeMs) {
         this.options = options;
         this.target = target;
@@ -36,7 +36,10 @@ final class LoadRun {
         this.agreeMs = agreeMs;
     }
 
-    /** Runs warm-up and measurement, and puts what was found into {@code line}. Blocks. True if all replicas agree in the end. */
+    /**
+     * Runs the warm-up and the measurement, and adds the results to {@code line}. Blocks. Returns whether all replicas
+     * agree at the end.
+     */
     boolean run(JsonLine line) throws InterruptedException {
         boolean reading = options.workload == Workload.READ;
         try (Load load = new Load(target, options.groups, options.payloadBytes, reading)) {
@@ -161,7 +164,7 @@ final class LoadRun {
         return true;
     }
 
-    /** The nearest directory that exists: its device is the one that is written to. */
+    /** Returns the nearest existing ancestor, which is on the device that receives the writes. */
     static Path ancestor(Path directory) {
         Path present = directory;
         while (!present.toFile().exists() && present.getParent() != null) {

@@ -1,9 +1,9 @@
 package io.flotilla.example.benchmark;
 
 /**
- * The most memory that this process holds while something happens, above what it held before: live objects on the heap, and what is allocated outside it. Collects
- * garbage all the time, so nothing else can be measured meanwhile. The heap must have been touched beforehand ({@code AlwaysPreTouch}), or what is touched of it
- * first counts as outside.
+ * Measures the peak growth of live heap and off-heap memory during an operation. It collects garbage continuously, so
+ * nothing else can be measured meanwhile. It needs {@code AlwaysPreTouch}, or newly touched heap pages count as
+ * off-heap.
  */
 final class MemoryPeak implements AutoCloseable {
     private static final int COLLECTIONS = 2;
@@ -19,7 +19,7 @@ final class MemoryPeak implements AutoCloseable {
 
     private MemoryPeak() {}
 
-    /** Begins to look. Blocks for a few collections. */
+    /** Starts sampling. Blocks for a few collections. */
     static MemoryPeak begin() {
         MemoryPeak peak = new MemoryPeak();
         peak.watcher.setDaemon(true);
@@ -39,18 +39,18 @@ final class MemoryPeak implements AutoCloseable {
         }
     }
 
-    /** Ends it. Blocks for the look that is under way. */
+    /** Stops sampling, and waits for the current sample. */
     void end() throws InterruptedException {
         ended = true;
         watcher.join();
     }
 
-    /** MiB on the heap. Only once it has ended. */
+    /** Returns the peak growth of the heap. Call it after {@link #end}. */
     double heapMb() {
         return (heap - heapBefore) / KIB / KIB;
     }
 
-    /** MiB outside the heap. Only once it has ended. */
+    /** Returns the peak growth outside the heap. Call it after {@link #end}. */
     double outsideMb() {
         return (anonymousKb - anonymousKbBefore) / KIB;
     }

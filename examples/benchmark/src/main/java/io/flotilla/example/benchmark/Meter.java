@@ -13,14 +13,14 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /**
- * What the JVM and the kernel count, at one moment; two of them subtract. What a system does not say is -1.
+ * A sample of JVM and kernel counters. A counter that the system lacks is -1.
  *
- * @param nanos when
- * @param cpuNanos processor time of this process, all threads
- * @param allocatedBytes that the threads alive now have allocated on the heap
- * @param gcMillis spent collecting garbage
- * @param deviceFlushes of the block device below the directory, by anybody
- * @param deviceWrittenBytes to that device, by anybody
+ * @param nanos the time of the sample
+ * @param cpuNanos CPU time of all threads of this process
+ * @param allocatedBytes heap allocation of the live threads
+ * @param gcMillis time spent in garbage collection
+ * @param deviceFlushes flushes of the directory's block device, by any process
+ * @param deviceWrittenBytes bytes written to that device, by any process
  */
 record Meter(
         long nanos, long cpuNanos, long allocatedBytes, long gcMillis, long deviceFlushes, long deviceWrittenBytes) {
@@ -30,10 +30,13 @@ record Meter(
 
     private static final int FLUSHES = 15;
     private static final int MINOR_BITS = 8;
-    /** The parallel collector leaves some of what is dead where it lies; of a few collections in a row one moves everything. */
+    /**
+     * The parallel collector leaves some dead objects in place, but one of a few consecutive collections compacts
+     * fully.
+     */
     private static final int MAX_COLLECTIONS = 4;
 
-    /** Reads all counters. {@code directory} lies on the device that is of interest. */
+    /** Reads all counters. {@code directory} selects the block device. */
     static Meter read(Path directory) {
         long[] device = device(directory);
         return new Meter(
@@ -47,25 +50,24 @@ record Meter(
                 device[1]);
     }
 
-    /** Seconds since {@code earlier}. */
     double secondsSince(Meter earlier) {
         return (nanos - earlier.nanos) / 1e9;
     }
 
-    /** Flushes of the device since {@code earlier}; -1 if it does not say. */
+    /** Returns the device's flushes since {@code earlier}; -1 if it does not report them. */
     long deviceFlushesSince(Meter earlier) {
         return deviceFlushes < 0 ? -1 : deviceFlushes - earlier.deviceFlushes;
     }
 
     /**
-     * Heap in use after a full collection, in bytes, as the collector itself saw it then: what is "used" now counts every thread's
-     * allocation buffer as well, megabytes each in a large heap. Blocks for a few collections.
+     * Returns the bytes of heap in use after a full collection, as the collector reported them. The current usage
+     * would include each thread's allocation buffer, which can be megabytes. Blocks for a few collections.
      */
     static long heapAfterCollection() {
         return heapAfterCollections(MAX_COLLECTIONS);
     }
 
-    /** The same with another number of collections, at least 1. */
+    /** As {@link #heapAfterCollection}, with {@code count} collections, at least 1. */
     static long heapAfterCollections(int count) {
         long used = Long.MAX_VALUE;
         for (int i = 0; i < count; i++) {
@@ -84,12 +86,15 @@ record Meter(
                 .sum();
     }
 
-    /** Memory of this process in the machine's memory, in KiB; -1 where the kernel does not say. */
+    /** Returns the resident set size in KiB; -1 if it is unavailable. */
     static long residentKb() {
         return status("VmRSS:");
     }
 
-    /** That part of it that is no file's: the heap as far as it was touched, and everything that was allocated outside it. In KiB; -1 where the kernel does not say. */
+    /**
+     * Returns the anonymous resident memory in KiB, which is the touched heap plus native allocations; -1 if it is
+     * unavailable.
+     */
     static long anonymousKb() {
         return status("RssAnon:");
     }
@@ -122,7 +127,7 @@ record Meter(
         return -1;
     }
 
-    /** Flushes and bytes written of the device below a directory. */
+    /** Returns the flushes and written bytes of a directory's device. */
     private static long[] device(Path directory) {
         try {
             long id = ((Number) Files.getAttribute(directory, "unix:dev")).longValue();

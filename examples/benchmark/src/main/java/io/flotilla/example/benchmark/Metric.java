@@ -40,7 +40,11 @@ enum Metric {
         this.unit = unit;
     }
 
-    /** The metric that the table of rows calls {@code label}. @throws IllegalArgumentException if there is none */
+    /**
+     * Returns the metric with this label in {@code rows.txt}.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
     static Metric ofLabel(String label) {
         for (Metric metric : values()) {
             if (metric.label.equals(label)) {
@@ -50,17 +54,16 @@ enum Metric {
         throw new IllegalArgumentException("unknown metric \"" + label + "\"");
     }
 
-    /** Its name in a result line. */
+    /** Returns its key in a JSON result. */
     String key() {
         return key;
     }
 
-    /** Its name for people. */
+    /** Returns its title in the table. */
     String title() {
         return title;
     }
 
-    /** True if {@code a} is better than {@code b}. */
     boolean isBetter(double a, double b) {
         return higherIsBetter ? a > b : a < b;
     }

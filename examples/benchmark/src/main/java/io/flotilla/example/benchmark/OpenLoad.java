@@ -16,7 +16,7 @@ final class OpenLoad {
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
     /**
-     * What happened while one call of {@link #run} issued requests.
+     * The results of one call of {@link #run}.
      *
      * @param latencies of the requests that succeeded, in microseconds
      * @param busy requests refused with {@code Busy}

@@ -11,8 +11,8 @@ import java.util.StringJoiner;
 import java.util.TreeSet;
 
 /**
- * Makes the table of SPEED.md from the rows and the raw results. Arguments: the table of rows, the directory of results, and optionally that page, of
- * which the part between the two marks is replaced; without it the table is printed.
+ * Renders the table of SPEED.md from the raw results. The arguments are {@code rows.txt}, the results directory and
+ * optionally the page, whose marked section is replaced. Without the page, the table is printed.
  */
 public final class ResultTable {
     static final String BEGIN = "<!-- benchmark table: written by examples/compare.sh -->";
@@ -20,7 +20,6 @@ public final class ResultTable {
 
     private ResultTable() {}
 
-    /** See the class. */
     public static void main(String[] arguments) throws IOException {
         List<Row> rows = Row.parse(Files.readAllLines(Path.of(arguments[0])));
         Path results = Path.of(arguments[1]);
@@ -35,7 +34,7 @@ public final class ResultTable {
         }
     }
 
-    /** The table in Markdown, a line per figure of every measured row, and below it the machines that it was measured on. */
+    /** Renders the Markdown table, with a line per metric of each measured row, followed by the hardware. */
     static String render(List<Row> rows, Path results) throws IOException {
         StringBuilder out = new StringBuilder(
                         "| Workload | Figure | Default | Tuned | Best peer | Default ÷ peer | Tuned ÷ peer |\n")
@@ -52,7 +51,11 @@ public final class ResultTable {
         return out.toString();
     }
 
-    /** {@code page} with another table between the marks. @throws IllegalArgumentException if it has no such marks */
+    /**
+     * Replaces the table between the markers.
+     *
+     * @throws IllegalArgumentException if the page has no markers
+     */
     static String replaceIn(String page, String table) {
         int begin = page.indexOf(BEGIN);
         int end = page.indexOf(END);

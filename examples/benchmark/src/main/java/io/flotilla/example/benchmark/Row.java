@@ -5,10 +5,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A line of {@code rows.txt}: a workload that is compared.
+ * A line of {@code rows.txt}, which describes one compared workload.
  *
- * @param id its name, also of its file of results
- * @param title for people
+ * @param id also names its results file
  * @param metrics the figures that the table shows
  */
 record Row(String id, String title, List<Metric> metrics) {

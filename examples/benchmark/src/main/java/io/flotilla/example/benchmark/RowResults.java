@@ -10,11 +10,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * All runs of one row.
- *
- * @param runs in the order in which they were made
- */
+/** All runs of one row, in chronological order. */
 record RowResults(List<RunLine> runs) {
     /** Flotilla with the state machine on the protocol thread, which is also how the key-value store runs. */
     static final String OURS = "flotilla";
@@ -30,7 +26,7 @@ record RowResults(List<RunLine> runs) {
                         : List.of());
     }
 
-    /** A figure and whose it is. */
+    /** A result and the system that achieved it. */
     record Figure(String system, double value) {}
 
     /** The median of one system's valid runs; the mean of the middle two if their number is even. */
@@ -70,7 +66,7 @@ record RowResults(List<RunLine> runs) {
                 .count();
     }
 
-    /** What our runs ran on, in words. */
+    /** Describes the hardware of Flotilla's runs. */
     SortedSet<String> machines() {
         SortedSet<String> machines = new TreeSet<>();
         for (RunLine run : runs) {

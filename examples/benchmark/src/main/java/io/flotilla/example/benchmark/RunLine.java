@@ -4,7 +4,7 @@ import java.util.OptionalDouble;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One JSON line of results, of which single figures are asked. Keys are looked for wherever they stand. */
+/** The JSON result of one run. Keys are matched at any nesting depth. */
 record RunLine(String json) {
     /** Which system ran: {@code flotilla} or a peer. */
     String system() {
@@ -16,14 +16,14 @@ record RunLine(String json) {
         return !json.contains("\"failed\":") && !json.contains("\"replicas_agree\":false");
     }
 
-    /** A number by its key; empty if it is not there. */
+    /** Returns a number; empty if the key is missing. */
     OptionalDouble number(String key) {
         Matcher matcher = Pattern.compile("\"" + Pattern.quote(key) + "\":\\s*(-?[0-9][0-9.eE+-]*)")
                 .matcher(json);
         return matcher.find() ? OptionalDouble.of(Double.parseDouble(matcher.group(1))) : OptionalDouble.empty();
     }
 
-    /** A text by its key; empty if it is not there. */
+    /** Returns a string; empty if the key is missing. */
     String text(String key) {
         Matcher matcher = Pattern.compile("\"" + Pattern.quote(key) + "\":\\s*\"([^\"]*)\"")
                 .matcher(json);

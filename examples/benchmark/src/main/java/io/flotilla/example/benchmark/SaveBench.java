@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a commit of the log store costs, beside the same entries in plain LMDB layouts: one thread saves batch after batch, each durable before
- * the next. Making a batch is not counted: the engine's step workers do it. The layouts take turns, so that what disturbs the machine disturbs all.
- * Prints one JSON line for each.
+ * Compares the cost of a log store commit with plain LMDB layouts. One thread writes batches, each durable before the
+ * next. Building a batch is not timed, because the engine's step workers do that. The layouts alternate, so that noise
+ * affects them equally. Prints one JSON line per layout and case.
  */
 public final class SaveBench {
     private static final long TURN_MS = 250;

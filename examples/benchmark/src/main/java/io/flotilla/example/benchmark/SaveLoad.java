@@ -12,16 +12,16 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The batches that a log writer gets: {@code entries} entries each, spread over the groups in turn, one block a group; what is older than
- * {@code kept} batches is given up on the way. Not thread safe.
+ * Generates a log writer's batches. Each has {@code entries} entries, spread round-robin over the groups in one block
+ * per group. Entries older than {@code kept} batches are compacted. Not thread safe.
  */
 public final class SaveLoad {
     private static final long GROUP_UID = 0x5eed;
     private static final long TERM = 1;
     private static final int REPLICA = 1;
 
-    /** What a batch said: the last index of each of its groups. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    /** The last index of each group in a written batch. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Said(int firstGroup, long[] lastIndexes) {}
 
     private final int groups;
@@ -30,7 +30,7 @@ public final class SaveLoad {
     private final byte[] payload;
     private final long[] nextIndex;
 
-    /** Highest index that each group has given up. */
+    /** The index up to which each group is compacted. */
     private final long[] givenUp;
 
     private final ArrayDeque<Said> said = new ArrayDeque<>();
@@ -40,9 +40,9 @@ public final class SaveLoad {
     private long writeId;
 
     /**
-     * @param groups that take part
-     * @param entries of a batch, of all its groups together
-     * @param payloadBytes of an entry
+     * @param groups number of active groups
+     * @param entries entries per batch, over all groups
+     * @param payloadBytes size of an entry
      * @param kept batches that stay in the store; 0 to keep everything
      */
     public SaveLoad(int groups, int entries, int payloadBytes, int kept) {

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/** One layout in one case: saves batch after batch in its turns, and adds up what that takes. Making a batch is not counted. */
+/** Measures one layout in one case, over several time slices. Building a batch is not timed. */
 final class SaveRun implements AutoCloseable {
     private static final double NANOS_PER_MICRO = 1000.0;
     private static final double NANOS_PER_SECOND = 1e9;
@@ -35,7 +35,7 @@ final class SaveRun implements AutoCloseable {
         target = SaveTarget.open(layout, directory, kept);
     }
 
-    /** Saves for some milliseconds without counting. */
+    /** Writes batches without measuring. */
     void warmUp(long millis) throws LogDbException {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         while (System.nanoTime() - end < 0) {
@@ -43,7 +43,7 @@ final class SaveRun implements AutoCloseable {
         }
     }
 
-    /** Saves for some milliseconds. */
+    /** Writes and measures batches for one time slice. */
     void turn(long millis) throws LogDbException {
         Meter before = Meter.read(directory);
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
@@ -55,7 +55,7 @@ final class SaveRun implements AutoCloseable {
         flushes += after.deviceFlushesSince(before);
     }
 
-    /** All figures of the turns. */
+    /** Adds the results of all time slices to {@code line}. */
     void putInto(JsonLine line, int entries) throws IOException {
         double commits = times.getTotalCount();
         double seconds = nanos / NANOS_PER_SECOND;

@@ -6,15 +6,15 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of the W requests that a group has outstanding. Whoever completes a request issues the next one, so a slot is touched by one thread
- * at a time, and the futures carry its fields from one to the next.
+ * One of a group's W outstanding requests. The thread that completes a request issues the next one, so one thread at a
+ * time uses a slot, and the futures publish its fields between threads.
  */
 final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
     private final Load load;
     private final GroupLoad group;
     /** When the outstanding request was issued. */
     private long issuedNs;
-    /** Whose answer is awaited. */
+    /** The replica that has the outstanding request. */
     private int replica;
 
     Slot(Load load, GroupLoad group) {
@@ -22,7 +22,7 @@ final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
         this.group = group;
     }
 
-    /** Issues requests until one of them is outstanding, or the load has ended, or the slot has to wait for a leader. */
+    /** Issues requests until one is outstanding, the load stops, or the slot must wait for a leader. */
     void issue() {
         issue(System.nanoTime());
     }
@@ -50,7 +50,7 @@ final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
                 CompletableFuture<?> unused = answer.whenComplete(this);
                 return;
             }
-            // Answered already, as refusals are: a loop here instead of a callback within a callback.
+            // Already complete, as after a rejection. Looping avoids nested callbacks.
             now = System.nanoTime();
             if (!settle(now, errorOf(answer))) {
                 return;
@@ -69,7 +69,7 @@ final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
         }
     }
 
-    /** Counts an answer; false if the slot was parked because of it. */
+    /** Records a completion. Returns false if it was a failure, which parks the slot. */
     private boolean settle(long nowNs, @Nullable Throwable error) {
         if (error == null) {
             load.completed(group, replica, nowNs - issuedNs);
@@ -92,7 +92,6 @@ final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
         }
     }
 
-    /** The group whose request this is. */
     GroupLoad group() {
         return group;
     }

@@ -3,8 +3,8 @@ package io.flotilla.example.benchmark;
 import io.flotilla.config.EngineConfig;
 
 /**
- * What snapshots cost those who write meanwhile, as ratios within one run: see {@link SnapshotRun}. Prints one JSON line. Exits with 0, 1 if the run failed, or 2 if
- * the command line makes no sense.
+ * Measures how snapshots affect concurrent writes; see {@link SnapshotRun}. Prints one JSON line. Exits with 0 on
+ * success, 1 if the run failed, and 2 for invalid arguments.
  */
 public final class SnapshotBench {
     private SnapshotBench() {}

@@ -10,24 +10,27 @@ import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 
 /**
- * Measures writes beside snapshots, and the same writes without.
+ * Compares writes during snapshots with the same writes without them.
  *
- * <pre>
- *   groups:  [0, n) never snapshot     [n, 2n) snapshot again and again     [2n, 2n + m) keep their state on disk     the last two have a large one
+ * <p>Groups {@code [0, n)} never take snapshots, and {@code [n, 2n)} take them repeatedly. Groups {@code [2n, 2n + m)}
+ * have on-disk state machines. The last two groups have a large state. The phases are:
  *
- *   those on disk alone ── and while the first large one streams to a fourth host ── the other streams, nothing else happens: memory
- *   ── both kinds of small groups in turns
- * </pre>
+ * <ol>
+ *   <li>Write to the on-disk groups, first alone and then while a large snapshot streams to a fourth host.
+ *   <li>Measure memory while the other large snapshot streams, without any load.
+ *   <li>Write to the two kinds of small groups alternately.
+ * </ol>
  *
- * Logs are compacted behind a state on disk. One that only grows has an index in the heap that does so too, and what collecting that takes would be measured.
+ * <p>The first phase uses on-disk state machines because their logs are compacted. An uncompacted log has a growing
+ * index on the heap, and its garbage collection would distort the result.
  */
 final class SnapshotRun {
-    /** The last one joins groups with a large state. */
+    /** The extra host joins the groups that have a large state. */
     static final int HOSTS = Target.REPLICAS + 1;
 
     private static final Duration PATIENCE = Duration.ofMinutes(10);
     private static final long LEADERS_MS = 120_000;
-    /** From the first request to the measurement; less with a shorter warm-up. */
+    /** The ramp-up before a measurement, unless the warm-up is shorter. */
     private static final long SETTLE_MS = 1000;
 
     private static final long STOP_MS = 15_000;
@@ -35,13 +38,13 @@ final class SnapshotRun {
     private static final long REST_MS = 300;
     private static final double P99 = 99;
 
-    /** What happens while writes are measured. */
+    /** The activity during which writes are measured. */
     @FunctionalInterface
     private interface Event {
         void run() throws InterruptedException;
     }
 
-    /** What was measured of writes under one circumstance, in one interval or several. */
+    /** The write measurements under one condition, over one or more intervals. */
     private static final class Writes {
         private final Histogram latencies = Latencies.emptyHistogram();
         private long cpuNanos;
@@ -63,7 +66,7 @@ final class SnapshotRun {
         this.stateBytes = (long) options.stateMb << 20;
     }
 
-    /** Puts what was found into the line. Blocks. True if every write was answered in the end. */
+    /** Adds the results to the line. Blocks. Returns whether every write completed. */
     boolean run() throws InterruptedException {
         int groups = options.groups;
         line.put("state_mb", options.stateMb)
@@ -159,8 +162,8 @@ final class SnapshotRun {
     }
 
     /**
-     * @param usualUs how often a client writes that does not wait for its answers
-     * @return the p99 of such a client: the closed loop asks for little while everything stands still, and so makes little of it
+     * @param usualUs the request interval of an equivalent open-loop client
+     * @return the p99 corrected for coordinated omission, because a closed loop sends few requests during a stall
      */
     private double putWrites(String name, String circumstance, Writes writes, long usualUs) {
         Histogram latencies = writes.latencies;
@@ -175,7 +178,7 @@ final class SnapshotRun {
         return steadyP99;
     }
 
-    /** Writes to the groups {@code [first, first + count)} while something happens. */
+    /** Measures writes to the groups {@code [first, first + count)} during an event. */
     private void measure(Writes writes, int first, int count, Event event) throws InterruptedException {
         try (Load load = new Load(new GroupRange(cluster, first), count, options.payloadBytes, false)) {
             load.open(options.window, Math.min(SETTLE_MS, warmupMs()));
@@ -198,7 +201,7 @@ final class SnapshotRun {
         Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds));
     }
 
-    /** Gives a group its large state, and a log that begins behind the snapshot of it, so that a new member needs that. */
+    /** Gives a group its large state and compacts its log, so that a new member needs the snapshot. */
     private void prepare(int group) throws InterruptedException {
         long id = Cluster.groupId(group);
         NodeHost leader = cluster.host(cluster.leader(group));
@@ -209,7 +212,7 @@ final class SnapshotRun {
         }
     }
 
-    /** The last host becomes a member. Blocks until it has the state. */
+    /** Adds the last host to a group. Blocks until it has the state. */
     private void join(int group) {
         long id = Cluster.groupId(group);
         NodeHost joining = cluster.host(HOSTS - 1);
@@ -224,7 +227,7 @@ final class SnapshotRun {
         }
     }
 
-    /** Waits until no host makes snapshots any more. */
+    /** Waits until no host is taking snapshots. */
     private void awaitRest() throws InterruptedException {
         long before = -1;
         for (long now = snapshots(); now != before; now = snapshots()) {

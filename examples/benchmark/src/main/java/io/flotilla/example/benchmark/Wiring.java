@@ -8,19 +8,14 @@ import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.util.List;
 
-/**
- * What is measured below the engine.
- *
- * @param logDb opens the log stores
- * @param transport makes the transports
- */
+/** The log store and transport that a benchmark runs on. */
 public record Wiring(LogDbFactory logDb, TransportFactory transport) {
-    /** The real ones: LMDB on disk, TCP on loopback. */
+    /** Returns LMDB on disk and TCP on loopback. */
     public static Wiring real() {
         return new Wiring(LmdbLogDb.factory(), tcp());
     }
 
-    /** The same, but each new transport is added to {@code created}, so that closing it can stand for a killed host. */
+    /** Adds each new transport to {@code created}, so that closing one can simulate a killed host. */
     Wiring collectingTransports(List<Transport> created) {
         return new Wiring(logDb, (deployment, host, address, clock) -> {
             Transport next = transport.create(deployment, host, address, clock);
@@ -29,7 +24,6 @@ public record Wiring(LogDbFactory logDb, TransportFactory transport) {
         });
     }
 
-    /** TCP on loopback. */
     static TransportFactory tcp() {
         return NettyTransport.factory(NettyTransportConfig.loopback());
     }

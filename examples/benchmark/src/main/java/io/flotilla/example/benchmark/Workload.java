@@ -2,7 +2,7 @@ package io.flotilla.example.benchmark;
 
 import java.util.Locale;
 
-/** What is measured. */
+/** The kind of load. */
 enum Workload {
     /** Proposals in a closed loop. */
     WRITE,
@@ -16,7 +16,7 @@ enum Workload {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** @throws IllegalArgumentException naming the known ones */
+    /** @throws IllegalArgumentException if the label is unknown */
     static Workload ofLabel(String label) {
         for (Workload workload : values()) {
             if (workload.label().equals(label)) {

@@ -18,9 +18,11 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One run: nodes, clients, faults, and the verdict. Exit code 0 when the history is linearizable, nothing acknowledged is missing and every
- * node recovered; 1 when something is wrong, and then the run's directory stays; 2 when it cannot begin, as with arguments that make no
- * sense. The last line is one JSON object in any case: {@code good}, and if not, {@code wrong} in words.
+ * One fault-injection run.
+ *
+ * <p>Exit codes: 0 if the history is linearizable, no acknowledged write is lost and every node recovered; 1 on a
+ * failure, which keeps the run's directory; 2 if the run cannot start, as with invalid arguments. The last line is
+ * always a JSON object with {@code good} and, on failure, the reason in {@code wrong}.
  */
 public final class Chaos {
     private static final int EXIT_WRONG = 1;
@@ -32,7 +34,7 @@ public final class Chaos {
     private final Deployment deployment;
     private final Console console;
 
-    /** Takes a directory that is there, ports and a disk; no node runs yet. */
+    /** Allocates ports and mounts the small disk in an existing directory. It starts no node. */
     Chaos(ChaosOptions options, Path directory, Console console) throws IOException {
         this.options = options;
         this.directory = directory;
@@ -54,7 +56,7 @@ public final class Chaos {
         System.exit(code);
     }
 
-    /** Runs; its exit code. */
+    /** Runs, and returns the exit code. */
     static int run(ChaosOptions options, Console console) {
         Chaos chaos;
         try {
@@ -67,7 +69,7 @@ public final class Chaos {
         return chaos.run() ? 0 : EXIT_WRONG;
     }
 
-    /** Says why on standard error, and its first line in the last line. */
+    /** Prints the reason to standard error, and its first line in the final JSON line. */
     private static int cannotBegin(Console console, String why) {
         System.err.println(why);
         Verdict verdict = new Verdict();
@@ -76,7 +78,10 @@ public final class Chaos {
         return EXIT_USAGE;
     }
 
-    /** Plays, cleans up, and says how it went; true if all is well. Whatever is thrown on the way is part of the verdict. */
+    /**
+     * Runs the scenario, cleans up and prints the verdict. Returns whether it passed. Any exception becomes part of
+     * the verdict.
+     */
     boolean run() {
         Verdict verdict = verdict();
         try {
@@ -87,14 +92,14 @@ public final class Chaos {
             Thread.currentThread().interrupt();
             verdict.wrong("the run was interrupted");
         } catch (RuntimeException | Error e) {
-            e.printStackTrace(); // a mistake of the apparatus, or its own disk or memory
+            e.printStackTrace(); // a bug in the harness, or it ran out of disk or memory
             verdict.wrong("the test harness failed: " + e);
         }
         conclude(verdict);
         return verdict.isGood();
     }
 
-    /** When the process is asked to end. Says nothing and changes nothing when the run has come to its end before. */
+    /** The shutdown hook. It has no effect if the run has already finished. */
     private void interrupted() {
         Verdict verdict = verdict();
         verdict.wrong("the run was interrupted before its end");

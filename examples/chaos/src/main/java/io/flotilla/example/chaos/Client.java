@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One process of the history: one operation at a time, on any node. Used by one thread. */
 final class Client implements AutoCloseable {
-    /** Longer than a node takes at most to answer (2 s): what has not come by then will not come. */
+    /** Longer than the nodes' request timeout of 2 s. */
     private static final int TIMEOUT_MS = 3_000;
 
     private static final String NOT_APPLIED = "\"outcome\":\"not_applied\"";
@@ -36,10 +36,11 @@ final class Client implements AutoCloseable {
     }
 
     /**
-     * Does one operation on one node and writes it down.
+     * Runs one operation on one node, and records it.
      *
-     * @param value what to write; null for others
-     * @return {@link EventType#OK}, {@link EventType#FAIL} if it certainly did not happen, {@link EventType#INFO} if nobody knows
+     * @param value the value of a write; otherwise null
+     * @return {@link EventType#OK}; {@link EventType#FAIL} if it certainly had no effect; {@link EventType#INFO} if
+     *     its outcome is unknown
      */
     EventType run(int node, Function function, String key, @Nullable String value) {
         recorder.record(process, EventType.INVOKE, function, key, value);
@@ -55,9 +56,9 @@ final class Client implements AutoCloseable {
                 type = EventType.FAIL;
             }
         } catch (ConnectException e) {
-            type = EventType.FAIL; // nobody listens there: nothing was sent
+            type = EventType.FAIL; // nothing was sent
         } catch (IOException e) {
-            type = EventType.INFO; // no answer, or half of one
+            type = EventType.INFO; // no complete response
         }
         recorder.record(process, type, function, key, function == Function.READ ? found : value);
         return type;

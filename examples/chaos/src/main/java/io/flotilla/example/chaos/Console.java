@@ -4,7 +4,7 @@ import io.flotilla.example.kv.api.Json;
 import java.io.PrintStream;
 import java.util.Map;
 
-/** What a run says: lines for people, and at the end one JSON object, after which nothing comes any more. Thread safe. */
+/** The output of a run: text lines, then one final JSON object. Later output is dropped. Thread safe. */
 final class Console {
     private final PrintStream out;
     private boolean ended;
@@ -13,14 +13,13 @@ final class Console {
         this.out = out;
     }
 
-    /** A line for people. */
     synchronized void say(String text) {
         if (!ended) {
             out.println(text);
         }
     }
 
-    /** The last line. Only the first call says something: an interrupted run may end in two threads. */
+    /** Prints the final line. Only the first call has an effect, because an interrupted run may end in two threads. */
     synchronized void end(Map<String, Object> figures) {
         if (!ended) {
             ended = true;

@@ -20,7 +20,7 @@ public final class Deployment {
 
     private final Path directory;
     private final List<NodeProcess> nodes = new ArrayList<>();
-    /** By node that dials, then by node that is dialled; null to itself. */
+    /** Indexed by source node, then target node; null on the diagonal. */
     private final Link[][] links;
 
     private final SmallDisk disk;
@@ -28,13 +28,13 @@ public final class Deployment {
     private final List<String> thriftAddresses = new ArrayList<>();
     private boolean closed;
 
-    /** Takes ports and mounts the disk; no node runs yet. */
+    /** Allocates ports and mounts the disk. It starts no node. */
     Deployment(Path directory, int size) throws IOException {
         this(directory, size, 0, false);
     }
 
     /**
-     * Takes ports and mounts the disk.
+     * Allocates ports and mounts the disk.
      *
      * @param replicas nodes per group; 0 for every node
      * @param seeded whether nodes find each other through seeds, which lets one join with an empty directory. A node then has
@@ -96,12 +96,10 @@ public final class Deployment {
         }
     }
 
-    /** The directory of the run. */
     public Path directory() {
         return directory;
     }
 
-    /** The HTTP address of each node. */
     public List<String> httpAddresses() {
         return nodes.stream().map(node -> "127.0.0.1:" + node.httpPort()).toList();
     }
@@ -124,17 +122,17 @@ public final class Deployment {
         return replicas;
     }
 
-    /** How many nodes there are. */
+    /** Returns the number of nodes. */
     public int size() {
         return nodes.size();
     }
 
-    /** A node, from 0. */
+    /** Returns a node by its zero-based index. */
     public NodeProcess node(int index) {
         return nodes.get(index);
     }
 
-    /** The link over which one node speaks to another, different one. */
+    /** Returns the link from one node to a different one. */
     public Link link(int from, int to) {
         return links[from][to];
     }
@@ -145,7 +143,7 @@ public final class Deployment {
         links[b][a].cut();
     }
 
-    /** Makes all links good. */
+    /** Clears the faults of all links. */
     public void heal() {
         for (int i = 0; i < size(); i++) {
             for (int j = 0; j < size(); j++) {
@@ -161,17 +159,17 @@ public final class Deployment {
         return disk;
     }
 
-    /** Where a node's data can be put aside: on the same file system. */
+    /** Returns the path, on the same file system, to which a node's data is moved during a wipe. */
     public Path aside(int index) {
         return nodes.get(index).dataDir().resolveSibling(name(index) + "-aside");
     }
 
-    /** Where what a node left without its data goes when it is evidence: on the same file system. */
+    /** Returns the path, on the same file system, that keeps the data of a wiped node as evidence. */
     public Path wiped(int index) {
         return nodes.get(index).dataDir().resolveSibling(name(index) + "-wiped");
     }
 
-    /** Starts a node, unless everything is being closed. */
+    /** Starts a node, unless the deployment is closed. */
     public synchronized void start(NodeProcess node) throws IOException {
         if (!closed) {
             node.start();
@@ -179,7 +177,7 @@ public final class Deployment {
     }
 
     /**
-     * Sends a signal to a node that runs.
+     * Sends a signal to a running node.
      *
      * @param signal such as {@code STOP}
      */
@@ -191,7 +189,11 @@ public final class Deployment {
         }
     }
 
-    /** Waits until every node can serve every group. @throws IOException if one does not in time */
+    /**
+     * Waits until every node can serve every group.
+     *
+     * @throws IOException on timeout
+     */
     public void awaitReady() throws IOException {
         for (NodeProcess node : nodes) {
             node.awaitReady(READY_SECONDS);
@@ -199,9 +201,9 @@ public final class Deployment {
     }
 
     /**
-     * Kills every node, closes every link and unmounts the small disk. Idempotent: only the first call counts.
+     * Kills every node, closes every link and unmounts the small disk. Idempotent.
      *
-     * @param keep whether the directory stays, with what was on the small disk; otherwise it is removed
+     * @param keep whether to keep the directory, including the contents of the small disk
      */
     synchronized void close(boolean keep) {
         if (closed) {

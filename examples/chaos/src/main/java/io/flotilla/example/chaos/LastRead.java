@@ -5,19 +5,19 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Looks whether a key that was written once is there, when all is over. */
+/** Checks at the end of a run that a write-once key is present. */
 final class LastRead {
     private static final int TIMEOUT_MS = 5_000;
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private LastRead() {}
 
-    /** What such a key holds. */
+    /** Returns the value of a write-once key. */
     static String valueOf(String key) {
         return "value of " + key;
     }
 
-    /** True if the node answers with the right value; asks again until then while it gives no answer. */
+    /** Whether the node returns the expected value. Retries failures until {@code untilNs}. */
     static boolean finds(int httpPort, String key, long untilNs) {
         while (System.nanoTime() - untilNs < 0) {
             try (NodeClient client = new NodeClient(httpPort, TIMEOUT_MS)) {
@@ -26,7 +26,7 @@ final class LastRead {
                     return reply.status() == 200 && reply.text().equals(valueOf(key));
                 }
             } catch (IOException e) {
-                // asked again below
+                // retried below
             }
             LockSupport.parkNanos(PAUSE_NS);
         }

@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The way from one node to another: a TCP proxy that the first dials in place of the second. It can be cut (nothing passes, nothing is
- * closed, as when packets are dropped), slow, or break connections in the middle of what they carry. Thread safe; its threads are daemons
- * and end with {@link #close}.
+ * A TCP proxy for the connections from one node to another. It can be cut (traffic stalls but connections stay open,
+ * as when packets are dropped), delay data, or reset connections in mid-stream. Thread safe; its daemon threads end
+ * with {@link #close}.
  */
 public final class Link implements AutoCloseable {
     private static final int BUFFER_BYTES = 64 * 1024;
@@ -31,10 +31,10 @@ public final class Link implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Listens at once.
+     * Starts to listen.
      *
-     * @param port where the first node dials, on the loopback address
-     * @param target where the second node listens
+     * @param port the loopback port that the source node connects to
+     * @param target the port of the target node
      */
     Link(String from, String to, int port, int target) throws IOException {
         this.name = from + "->" + to;
@@ -48,27 +48,26 @@ public final class Link implements AutoCloseable {
         return name;
     }
 
-    /** True while nothing passes. */
     public boolean isCut() {
         return cut;
     }
 
-    /** Lets nothing pass, neither bytes nor new connections; what was sent waits. */
+    /** Stalls all data and new connections until {@link #heal}. */
     public void cut() {
         cut = true;
     }
 
-    /** Holds every piece of data back for so long, one after the other. */
+    /** Delays each chunk of data by this long. The delays add up. */
     public void slow(long delayMs) {
         delayNs = delayMs * 1_000_000;
     }
 
-    /** Breaks each open connection with a reset after half of the next piece that it carries. */
+    /** Resets each open connection halfway through its next chunk of data. */
     public void reset() {
         reset = true;
     }
 
-    /** Is a good link again. */
+    /** Clears all faults. */
     public void heal() {
         reset = false;
         delayNs = 0;
@@ -105,7 +104,7 @@ public final class Link implements AutoCloseable {
             start("back", () -> pump(far, near));
             pump(near, far);
         } catch (IOException e) {
-            drop(near, far); // nobody listens there now: the node that dialled sees its connection end
+            drop(near, far); // the target is down, so the source sees its connection close
         }
     }
 
@@ -129,7 +128,7 @@ public final class Link implements AutoCloseable {
                 out.write(buffer, 0, count);
             }
         } catch (IOException e) {
-            // one end is gone: so is the other, below
+            // one side has closed; the other is closed below
         } finally {
             drop(from, to);
         }
@@ -161,7 +160,7 @@ public final class Link implements AutoCloseable {
         try {
             each.close();
         } catch (Exception e) {
-            return; // nothing was to come from it
+            return; // the socket is no longer needed
         }
     }
 }

@@ -13,9 +13,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Lets one fault after the other happen, in rounds that hold each kind once in an order drawn from the seed, until the time is up. A fault
- * lasts a while, is put right, and the next one comes before or after every node has recovered. The seed fixes what happens and for how long;
- * what the processes make of it is theirs.
+ * Injects one fault at a time until the time is up. Each round has every kind once, in a seeded order. A fault lasts a
+ * while and is healed; the next may start before all nodes have recovered. The seed fixes the faults and their
+ * durations, but not the timing of the processes.
  */
 final class Nemesis {
     private static final int SHORTEST_MS = 1_000;
@@ -38,10 +38,10 @@ final class Nemesis {
     }
 
     /**
-     * Goes on until then, and leaves every node running, every link good and every node ready.
+     * Injects faults until {@code untilNs}, then heals all links and waits for every node to be ready.
      *
      * @throws IOException if a node does not recover
-     * @throws Fault.Violation if the product did what it never may
+     * @throws Fault.Violation if a safety property was violated
      */
     void run(long untilNs) throws IOException, Fault.Violation {
         List<Fault> round = new ArrayList<>();
@@ -62,12 +62,12 @@ final class Nemesis {
         deployment.awaitReady();
     }
 
-    /** How often each kind happened. */
+    /** Returns how often each kind was injected. */
     Map<String, Long> counts() {
         return counts;
     }
 
-    /** The kinds that cannot happen on this machine, and why. */
+    /** Returns the kinds that this machine does not support, with the reason. */
     Map<String, String> refused() {
         return refused;
     }

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes down what clients ask and are told, in the order in which it happens: an invocation before the request is sent, an end after the
- * answer came. Thread safe.
+ * Records the client history in real-time order: an invocation before the request is sent, and a completion after the
+ * response arrives. Thread safe.
  */
 final class Recorder implements AutoCloseable {
     private final BufferedWriter out;
@@ -28,13 +28,17 @@ final class Recorder implements AutoCloseable {
 
     private long longestGapNs;
 
-    /** Makes the file, over one that is there. */
+    /** Creates or overwrites the file. */
     Recorder(Path file) throws IOException {
         out = Files.newBufferedWriter(file);
         writer = new HistoryWriter(out);
     }
 
-    /** Writes an event with the time of now. @throws UncheckedIOException if it cannot be written */
+    /**
+     * Records an event with the current time.
+     *
+     * @throws UncheckedIOException if it cannot be written
+     */
     synchronized void record(long process, EventType type, Function function, String key, @Nullable Object value) {
         long now = System.nanoTime() - beginNs;
         counts.merge(type, 1L, Long::sum);
@@ -52,12 +56,11 @@ final class Recorder implements AutoCloseable {
         }
     }
 
-    /** From now on it is watched how long no operation on this key succeeds. */
+    /** Starts to track the longest gap between successful operations on this key. */
     synchronized void watch(String key) {
         lastSuccessNs.put(key, System.nanoTime() - beginNs);
     }
 
-    /** How many events of that type there were. */
     synchronized long count(EventType type) {
         return counts.getOrDefault(type, 0L);
     }

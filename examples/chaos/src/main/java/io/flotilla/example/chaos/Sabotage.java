@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Changes a history so that it is wrong: the last read that found something finds what an early one found. */
+/** Corrupts a history, so that a late read returns the stale value of an early one. */
 final class Sabotage {
     private static final Pattern FOUND =
             Pattern.compile("\"type\":\"ok\",\"f\":\"read\",\"key\":(\"k[0-9]+\"),\"value\":(\"[^\"]*\")");
 
     private Sabotage() {}
 
-    /** @throws IOException if nothing was read twice */
+    /** @throws IOException if no key was read with two different values */
     static void changeOneAnswer(Path history) throws IOException {
         List<String> lines = new ArrayList<>(Files.readAllLines(history));
         for (int late = lines.size() - 1; late > 0; late--) {

@@ -125,7 +125,7 @@ final class ServiceWatch {
         }
     }
 
-    /** Reads an answer of {@code /raft/info}. */
+    /** Parses a response of {@code /raft/info}. */
     private static boolean votes(String info, int group) {
         return JsonParser.parseString(info).getAsJsonObject().getAsJsonArray("result").asList().stream()
                 .map(JsonElement::getAsJsonObject)

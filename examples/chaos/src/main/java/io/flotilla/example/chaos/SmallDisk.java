@@ -8,7 +8,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A small file system of its own (tmpfs) on which one node keeps its data, so that it can be filled without harm to anybody else. */
+/** A small tmpfs for one node's data, which can be filled without affecting other processes. */
 public final class SmallDisk implements AutoCloseable {
     private static final int SIZE_MB = 192;
     private static final long COMMAND_SECONDS = 10;
@@ -17,18 +17,18 @@ public final class SmallDisk implements AutoCloseable {
     private final Path directory;
     private final String refusal;
 
-    /** Tries to mount it on a directory, which is made if missing. {@link #refusal} tells whether that was permitted. */
+    /** Tries to mount the file system, and creates the directory if needed. {@link #refusal} reports a failure. */
     SmallDisk(Path directory) throws IOException {
         this.directory = Files.createDirectories(directory);
         refusal = run("mount", "-t", "tmpfs", "-o", "size=" + SIZE_MB + "m", "flotilla-chaos", directory.toString());
     }
 
-    /** Why there is no such file system, in words; empty when there is one. */
+    /** Returns why the file system could not be mounted; empty if it is mounted. */
     public String refusal() {
         return refusal;
     }
 
-    /** Takes all the space that is left. */
+    /** Fills all free space. */
     public void fill() throws IOException {
         byte[] piece = new byte[64 * 1024];
         try (OutputStream out = Files.newOutputStream(directory.resolve(FILLER))) {
@@ -36,17 +36,17 @@ public final class SmallDisk implements AutoCloseable {
                 out.write(piece);
             }
         } catch (IOException e) {
-            return; // no space left: as it should be
+            return; // the disk is full, as intended
         }
         throw new IOException(directory + " holds more than its size of " + SIZE_MB + " MiB");
     }
 
-    /** Gives the space back. */
+    /** Undoes {@link #fill}. */
     public void free() throws IOException {
         Files.deleteIfExists(directory.resolve(FILLER));
     }
 
-    /** Unmounts it; the node must be gone. */
+    /** Unmounts the file system. The node must have exited. */
     @Override
     public void close() {
         if (refusal.isEmpty()) {
@@ -58,8 +58,8 @@ public final class SmallDisk implements AutoCloseable {
     }
 
     /**
-     * Unmounts it, and leaves what was on it, but for the filler, in the directory on which it was mounted; the node must be gone. What
-     * cannot be copied stays mounted, and standard error says so.
+     * Unmounts the file system, and keeps its contents, except the filler, in the mount point. The node must have
+     * exited. If copying fails, it stays mounted and the error goes to standard error.
      */
     void closeAndKeep() {
         if (!refusal.isEmpty()) {
@@ -79,14 +79,14 @@ public final class SmallDisk implements AutoCloseable {
     }
 
     private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> all = Files.walk(from)) { // a directory comes before what is in it
+        try (Stream<Path> all = Files.walk(from)) { // lists a directory before its contents
             for (Path path : all.toList()) {
                 Files.copy(path, to.resolve(from.relativize(path).toString()));
             }
         }
     }
 
-    /** Runs a command; empty, or what went wrong. */
+    /** Runs a command. Returns its error, or an empty string on success. */
     static String run(String... command) {
         try {
             Process process =

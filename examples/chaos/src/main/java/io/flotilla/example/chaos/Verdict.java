@@ -8,23 +8,22 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a run found out, as far as it came. Good until something is called wrong. Used by one thread. */
+/** The result of a run so far. It passes until a failure is added. Used by one thread. */
 final class Verdict {
     private final List<String> wrong = new ArrayList<>();
     private final Map<String, Object> figures = new LinkedHashMap<>();
 
-    /** Something is not as it must be, in words. */
     void wrong(String what) {
         wrong.add(what);
     }
 
-    /** As {@link #wrong(String)}, of something that was thrown. The message of a failed file operation alone is only a path. */
+    /** Adds an exception as a failure. A file system error includes its type, because its message is only a path. */
     void wrong(Exception e) {
         String message = e.getMessage();
         wrong(message == null || e instanceof FileSystemException ? e.toString() : message);
     }
 
-    /** A figure of the last line; they come in the order in which they were given. */
+    /** Adds a field to the final line. Fields keep their order. */
     void figure(String name, Object value) {
         figures.put(name, value);
     }
@@ -33,15 +32,15 @@ final class Verdict {
         return wrong.isEmpty();
     }
 
-    /** All that is wrong, in words; empty when nothing is. */
+    /** Returns all failures; empty if there are none. */
     String words() {
         return String.join("; ", wrong);
     }
 
     /**
-     * The last line.
+     * Returns the fields of the final line.
      *
-     * @param kept where the evidence of a run is that is not good; null when nothing is kept
+     * @param kept the directory with the evidence of a failed run; null if nothing is kept
      */
     Map<String, Object> lastLine(@Nullable Path kept) {
         Map<String, Object> line = new LinkedHashMap<>();

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Clients that read, write, compare-and-set and delete a few contended keys, every value a new one, and now and then write a key of its own once, which must
- * be there in the end if it was acknowledged.
+ * Clients that read, write, compare-and-set and delete a few contended keys, with unique values. Occasionally they
+ * write a new key once, which must be present at the end if the write was acknowledged.
  */
 final class Workload {
     private static final int KEYS = 5;
@@ -24,10 +24,12 @@ final class Workload {
     private static final int DELETE_PERCENT = 7;
     private static final int CAS_PERCENT_OF_WRITES = 40;
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(12);
-    /** After an operation that did not succeed: a node that is down answers at once, and a flood of refusals says nothing. */
+    /**
+     * The pause after a failed operation. A node that is down fails requests at once, which would flood the history.
+     */
     private static final long BACK_OFF_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** How long the last read of one contended key may take, and those of all keys that were written once. */
+    /** Timeouts of the final reads: for one contended key, and for all write-once keys together. */
     private static final long LAST_READ_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long LAST_READS_NS = TimeUnit.SECONDS.toNanos(60);
@@ -62,7 +64,7 @@ final class Workload {
         threads.forEach(Thread::start);
     }
 
-    /** Waits for what is under way; nothing new begins. */
+    /** Stops the clients, and waits for their operations in flight. */
     void stop() throws InterruptedException {
         stopped = true;
         for (Thread thread : threads) {
@@ -71,9 +73,10 @@ final class Workload {
     }
 
     /**
-     * Reads every contended key, and every key that was written once and acknowledged, on every node; what is read is part of the history.
+     * Reads every contended key and every acknowledged write-once key on every node. Reads of contended keys join the
+     * history.
      *
-     * @return how many of the latter are missing on one node or more, or cannot be read there in time
+     * @return the number of write-once keys that are missing or unreadable on any node
      */
     int lost() {
         int lost = 0;
@@ -92,7 +95,7 @@ final class Workload {
         return lost;
     }
 
-    /** How many keys were written once and acknowledged. */
+    /** Returns the number of acknowledged write-once keys. */
     int acknowledgedOnce() {
         return acknowledgedOnce.size();
     }

@@ -39,14 +39,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One process of the key-value store. It opens its host, its store and its servers for clients, starts its replica of every group, and serves
- * until it is told to stop (SIGTERM, SIGINT). Exit codes: 2 for settings that cannot be used, 1 when it cannot start with good ones or
- * its store has failed; after an orderly stop 143 (SIGTERM) or 130 (SIGINT), as of every JVM that a signal ends.
+ * One process of the key-value store. It opens the host, the store and the client servers, starts its replicas, and
+ * serves until SIGTERM or SIGINT.
+ *
+ * <p>Exit codes: 2 for invalid settings; 1 if it cannot start or its store fails; 143 (SIGTERM) or 130 (SIGINT) after
+ * an orderly stop.
  */
 public final class KvNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KvNode.class);
 
-    /** With no more than these, clients share the engine's event loop: to hand a request to another thread costs more than to serve it. */
+    /**
+     * With at most this many processors, clients share the engine's event loop, because a thread handoff costs more
+     * than the request.
+     */
     private static final int FEW_PROCESSORS = 3;
 
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
@@ -54,13 +59,13 @@ public final class KvNode implements AutoCloseable {
     private static final int EXIT_FAILED = 1;
     private static final int EXIT_SETTINGS = 2;
 
-    /** What was opened, the newest first: closed in that order. */
+    /** Open resources, newest first, which is the order to close them in. */
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 
     private final HttpServer http;
     private final CompletableFuture<String> failure;
 
-    /** Null unless it is asked for. */
+    /** Null if Thrift is disabled. */
     private final @Nullable ThriftServer thrift;
 
     private KvNode(KvConfig given, Duration joinTimeout) throws KvStoreException, IOException {
@@ -113,7 +118,7 @@ public final class KvNode implements AutoCloseable {
         }
     }
 
-    /** Completes the settings of a new node with what its seeds say. */
+    /** Completes the settings of a new node with information from its seeds. */
     private static KvConfig complete(KvConfig given, Duration joinTimeout) throws IOException {
         if (given.cluster().expect() == 0) {
             if (given.join() != null && given.hasJoined()) {
@@ -139,7 +144,7 @@ public final class KvNode implements AutoCloseable {
         return new InetSocketAddress(config.listen().host(), port);
     }
 
-    /** Starts a node and serves until the process is told to stop. */
+    /** Runs a command, or starts a node and serves until a signal stops the process. */
     public static void main(String[] args) {
         DnsCache.shorten();
         int exitCode = run(List.of(args));
@@ -190,7 +195,7 @@ public final class KvNode implements AutoCloseable {
      *
      * @throws FlotillaException if the host cannot be opened or contradicts what its directory records
      * @throws KvStoreException if the state cannot be opened
-     * @throws JoinException if the member that it was told to ask does not answer, or what it answers does not fit
+     * @throws JoinException if the {@code --join} target does not respond, or its cluster conflicts with the settings
      * @throws IOException if HTTP or Thrift cannot listen
      */
     public static KvNode start(KvConfig config) throws KvStoreException, IOException {
@@ -202,17 +207,18 @@ public final class KvNode implements AutoCloseable {
         return new KvNode(config, joinTimeout);
     }
 
-    /** The port that HTTP is served on. */
     public int httpPort() {
         return http.port();
     }
 
-    /** The port that Thrift is served on, or {@link KvConfig#NO_PORT}. */
+    /** Returns the Thrift port, or {@link KvConfig#NO_PORT}. */
     int thriftPort() {
         return thrift == null ? KvConfig.NO_PORT : thrift.port();
     }
 
-    /** Stops serving, hands leadership over as well as it can, closes everything. Blocks, bounded in time. Idempotent. */
+    /**
+     * Stops serving, tries to transfer leaderships, and closes all resources. Blocks for a bounded time. Idempotent.
+     */
     @Override
     public void close() {
         synchronized (opened) {

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs a node for a moment, alone, and asks of it what clients ask. A JVM that is to archive the classes that it has loaded ({@code
- * -XX:ArchiveClassesAtExit}) then has those of a node; with the archive nodes start sooner.
+ * Briefly runs a single node and sends it typical requests, so that {@code -XX:ArchiveClassesAtExit} archives the
+ * classes that a node loads. Nodes start faster with that class data sharing (CDS) archive.
  */
 final class Rehearsal {
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(20);
@@ -22,7 +22,7 @@ final class Rehearsal {
 
     private Rehearsal() {}
 
-    /** @param args a directory that is not there yet, or may be lost */
+    /** @param args a scratch data directory */
     public static void main(String[] args) throws Exception {
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

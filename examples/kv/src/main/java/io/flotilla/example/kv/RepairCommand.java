@@ -20,9 +20,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** {@code flotilla-kv repair}: groups that have lost a majority go on with what a stopped node has. Says first what it would do. */
+/**
+ * {@code flotilla-kv repair}: recovers groups that have lost their quorum from the data of a stopped node. Without
+ * {@code --apply} it only prints the plan.
+ */
 final class RepairCommand {
-    /** The first argument that asks for it. */
     static final String NAME = "repair";
 
     private static final String USAGE = """
@@ -45,7 +47,10 @@ final class RepairCommand {
 
     private RepairCommand() {}
 
-    /** Runs it. Blocks. @return the exit code: 0 when it is done or planned, 1 when something cannot be done, 2 for arguments that cannot be used */
+    /**
+     * Runs the command. Blocks. Returns 0 if the repair is done or planned, 1 if part of it is impossible, and 2 for
+     * invalid arguments.
+     */
     static int run(List<String> arguments, PrintStream out, PrintStream err) {
         if (arguments.contains("--help")) {
             out.print(USAGE);
@@ -61,7 +66,7 @@ final class RepairCommand {
             if (!problems.isEmpty()) {
                 throw new KvConfigException(problems);
             }
-            // Nothing is sent: what the node says of TLS does not matter here.
+            // The command opens no connection, so TLS settings are ignored.
             KvConfig config = KvConfigReader.stopped(Path.of(directory));
             RepairCheck.requireLogStore(config);
             try (StoppedHost host = StoppedHost.open(HostWiring.host(config))) {
@@ -79,7 +84,7 @@ final class RepairCommand {
         }
     }
 
-    /** The groups that are named; null for all. */
+    /** Parses {@code --groups}. Returns null for all groups. */
     private static @Nullable Set<Long> groups(@Nullable String text, List<String> problems) {
         if (text == null) {
             return null;

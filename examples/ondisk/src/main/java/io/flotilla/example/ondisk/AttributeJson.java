@@ -21,7 +21,11 @@ final class AttributeJson {
 
     private AttributeJson() {}
 
-    /** Reads one. What is missing or null is 0 or empty. @throws IllegalArgumentException in words, if it is none */
+    /**
+     * Parses an attribute. A missing or null field is 0 or empty.
+     *
+     * @throws IllegalArgumentException if the JSON is invalid
+     */
     static RaftAttribute read(byte[] json) {
         RaftAttribute attribute = new RaftAttribute(0, "", new ArrayList<>(), new LinkedHashMap<>(), 0);
         try {
@@ -88,7 +92,7 @@ final class AttributeJson {
     private static BigInteger number(String name, JsonElement value, BigInteger lowest, BigInteger highest) {
         if (value.isJsonPrimitive() && value.getAsJsonPrimitive().isNumber()) {
             BigDecimal number = new BigDecimal(value.getAsString());
-            // The scale first: a short text can mean a number of a billion digits.
+            // Check the scale first: a short exponent form can expand to a billion digits.
             if (number.scale() == 0) {
                 BigInteger whole = number.toBigInteger();
                 if (whole.compareTo(lowest) >= 0 && whole.compareTo(highest) <= 0) {
@@ -105,7 +109,7 @@ final class AttributeJson {
         return text.length() <= MAX_QUOTED ? text : text.substring(0, MAX_QUOTED) + "…";
     }
 
-    /** What Gson writes as one. */
+    /** Returns the attribute's fields, for Gson. */
     static Map<String, Object> write(RaftAttribute attribute) {
         Map<String, Object> members = new LinkedHashMap<>();
         members.put("AttrID", new BigInteger(Long.toUnsignedString(attribute.getAttrID())));

@@ -17,19 +17,19 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the Thrift bytes of attributes by key. A command is a Thrift {@link Command}; its result is its length, or, if it is refused, the
- * reason as bytes: the same on every replica. A query is a key, its answer the attribute's bytes, or null.
+ * Stores Thrift-encoded attributes by key. A command is a Thrift {@link Command}. Its result is its length, or the
+ * deterministic reason for a rejection as bytes. A query is a key, and returns the attribute's bytes or null.
  */
 public final class AttributeMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
     /** Stores an attribute. */
     public static final String UPSERT = "upsert";
 
-    /** Removes one, if it is there. */
+    /** Deletes an attribute if it exists. */
     public static final String DELETE = "delete";
 
     private final DiskMap attributes;
 
-    /** A machine whose state is in {@code directory}. */
+    /** Opens the state in {@code directory}. */
     public AttributeMachine(Path directory) throws IOException {
         attributes = DiskMap.open(directory);
     }
@@ -66,7 +66,7 @@ public final class AttributeMachine implements OnDiskStateMachine<DiskMap.Snapsh
         byte[] key = String.valueOf(command.getKey()).getBytes(UTF_8);
         if (UPSERT.equals(command.getCmd())) {
             byte[] attribute = command.getVal() == null ? new byte[0] : command.getVal();
-            ThriftBytes.decode(attribute, new RaftAttribute()); // what is stored can be read
+            ThriftBytes.decode(attribute, new RaftAttribute()); // rejects a value that could not be read back
             attributes.put(key, attribute);
         } else if (DELETE.equals(command.getCmd())) {
             attributes.remove(key);

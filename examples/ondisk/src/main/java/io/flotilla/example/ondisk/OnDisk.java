@@ -32,7 +32,7 @@ public final class OnDisk implements AutoCloseable {
 
     private static final List<Long> GROUPS = List.of(14_000L, 14_100L, 14_200L);
 
-    /** These never found a deployment: they join it later. */
+    /** These nodes are never initial members. They join a running cluster. */
     private static final Set<Integer> JOINING = Set.of(10_003, 10_004, 10_005);
 
     private static final int FIRST_NODE = 10_000;
@@ -47,7 +47,7 @@ public final class OnDisk implements AutoCloseable {
         this.http = http;
     }
 
-    /** Serves until the process is told to stop. */
+    /** Serves until SIGTERM or SIGINT. */
     public static void main(String[] arguments) {
         Program.serve(arguments, USAGE, all -> {
             Flags flags = Flags.parse(
@@ -92,7 +92,7 @@ public final class OnDisk implements AutoCloseable {
     /**
      * Starts a node; blocks until every group has a leader.
      *
-     * @param port of HTTP; 0 for any free one
+     * @param port the HTTP port; 0 selects a free one
      */
     static OnDisk start(DiskNode.Settings settings, String ip, int port) throws IOException, InterruptedException {
         OnDiskRaft raft = OnDiskRaft.start(settings);
@@ -104,7 +104,6 @@ public final class OnDisk implements AutoCloseable {
         }
     }
 
-    /** The port that HTTP is served on. */
     int port() {
         return http.port();
     }
@@ -118,7 +117,7 @@ public final class OnDisk implements AutoCloseable {
     private static Map<String, HttpFront.Route> routes(OnDiskRaft raft) {
         return Map.of(
                 "GET /mraft/info", request -> info(raft.info(), raft.addresses()),
-                "GET /mraft/metrics", request -> new Gson().toJson(raft.metrics()), // a text, as mraft's clients expect
+                "GET /mraft/metrics", request -> new Gson().toJson(raft.metrics()), // a string, as mraft's clients expect
                 "GET /mraft/key", request -> get(raft, request),
                 "POST /mraft/key",
                         request -> {
@@ -157,7 +156,7 @@ public final class OnDisk implements AutoCloseable {
         return Flags.number("nodeID", request.text("nodeID"), FIRST_NODE, LAST_NODE);
     }
 
-    /** Under the names that mraft's clients know. */
+    /** Uses the field names that mraft's clients expect. */
     private static Map<String, Object> info(HostInfo host, Map<Long, String> addresses) {
         Map<String, Object> info = new LinkedHashMap<>();
         info.put("RaftAddress", host.address());

@@ -10,16 +10,18 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Replicated attributes: what the HTTP routes and the TCP server call. Thread safe; everything blocks, for three seconds at most. */
+/**
+ * The replicated attribute store behind the HTTP routes and the TCP server. Thread safe. Reads and writes block for at
+ * most three seconds.
+ */
 public final class OnDiskRaft implements AutoCloseable {
     private final DiskNode node;
     private final Map<Long, Writes> writes = new TreeMap<>();
 
     /**
-     * Writes to one group that were asked of this node.
+     * The writes to one group that this node received.
      *
-     * @param total all of them
-     * @param err those that failed
+     * @param err the number that failed
      */
     public record WriteCount(long clusterID, long total, long err) {}
 
@@ -42,7 +44,11 @@ public final class OnDiskRaft implements AutoCloseable {
         return new OnDiskRaft(node, settings.groups());
     }
 
-    /** The key of an attribute; its id is also the hash key. @throws IllegalArgumentException if it has no name */
+    /**
+     * Returns the key of an attribute. Its id is also the hash key.
+     *
+     * @throws IllegalArgumentException if it has no name
+     */
     public static String keyOf(RaftAttribute attribute) {
         String name = attribute.getAttrName();
         if (name == null || name.isEmpty()) {
@@ -51,7 +57,12 @@ public final class OnDiskRaft implements AutoCloseable {
         return Long.toUnsignedString(attribute.getAttrID()) + "_" + name;
     }
 
-    /** Stores an attribute. @throws IllegalArgumentException in words, if that cannot be. @throws FlotillaException with the outcome */
+    /**
+     * Stores an attribute.
+     *
+     * @throws IllegalArgumentException if it is invalid
+     * @throws FlotillaException with the outcome, if the write fails
+     */
     public void upsert(RaftAttribute attribute) {
         write(AttributeMachine.UPSERT, attribute, ThriftBytes.encode(attribute));
     }
@@ -76,15 +87,15 @@ public final class OnDiskRaft implements AutoCloseable {
     }
 
     /**
-     * Reads an attribute, in Thrift; null if there is none.
+     * Returns an attribute's Thrift bytes; null if it is absent.
      *
-     * @param sync true to see every write that was acknowledged before; false for what this node has applied, however old
+     * @param sync true for a linearizable read; false for a possibly stale local one
      */
     public byte @Nullable [] read(String key, long hashKey, boolean sync) {
         return (byte[]) node.read(hashKey, key, sync);
     }
 
-    /** How many writes were asked of this node, by group. */
+    /** Returns the write counts of each group. */
     public List<WriteCount> metrics() {
         return writes.entrySet().stream()
                 .map(each -> new WriteCount(
@@ -104,12 +115,11 @@ public final class OnDiskRaft implements AutoCloseable {
         return node.remove(nodeID);
     }
 
-    /** Where each node that is known listens for the others, by node id. */
+    /** Returns the known Raft addresses by node id. */
     public Map<Long, String> addresses() {
         return node.addresses();
     }
 
-    /** The host and its replicas in figures. */
     public HostInfo info() {
         return node.info();
     }

@@ -17,7 +17,6 @@ public final class ThriftBytes {
 
     private ThriftBytes() {}
 
-    /** The bytes of a struct. */
     public static byte[] encode(TBase<?, ?> struct) {
         try {
             TMemoryBuffer buffer = new TMemoryBuffer(USUAL_BYTES);
@@ -28,7 +27,11 @@ public final class ThriftBytes {
         }
     }
 
-    /** Reads all of {@code bytes} into an empty struct, and answers it. @throws IllegalArgumentException in words, if they hold something else */
+    /**
+     * Decodes all of {@code bytes} into an empty struct, and returns it.
+     *
+     * @throws IllegalArgumentException if the bytes are malformed
+     */
     public static <T extends TBase<?, ?>> T decode(byte[] bytes, T into) {
         try {
             TMemoryInputTransport input = new TMemoryInputTransport(LIMITS, bytes);

@@ -9,7 +9,10 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 
-/** Shows every route of the attribute store, each request at the next of three nodes: prints what is asked and what is answered. */
+/**
+ * Sends a request to each route of the attribute store, rotating through the nodes, and prints the requests and
+ * responses.
+ */
 public final class Tour {
     private static final String ADA = "{\"AttrID\":1815,\"AttrName\":\"Ada\",\"Ages\":[36],"
             + "\"Locations\":{\"born\":\"London\"},\"Timestamp\":1700000000000000000}";
@@ -39,7 +42,7 @@ public final class Tour {
             tour.ask(
                     "GET",
                     "/mraft/join?nodeID=10003&nodeAddr=127.0.0.1:11003",
-                    ""); // it is not there: the others wait for it
+                    ""); // that node is not running, so the change stays pending
             tour.ask("GET", "/mraft/del?nodeID=10003", "");
         });
     }

@@ -10,7 +10,7 @@ import java.nio.ByteOrder;
  *   length of all that follows u64, key length u64, key, value length u64, value
  * </pre>
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+@SuppressWarnings("ArrayRecordComponent") // never compared
 record BinaryForm(byte[] key, byte[] value) {
     private static final int LENGTHS_BYTES = 2 * Long.BYTES;
 
@@ -26,7 +26,7 @@ record BinaryForm(byte[] key, byte[] value) {
                 .array();
     }
 
-    /** @throws IllegalArgumentException in words, if the bytes hold something else */
+    /** @throws IllegalArgumentException if the bytes are malformed */
     static BinaryForm decode(byte[] bytes) {
         ByteBuffer buffer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         if (length(buffer) != buffer.remaining()) {

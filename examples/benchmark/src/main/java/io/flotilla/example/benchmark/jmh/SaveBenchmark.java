@@ -26,7 +26,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** One durable commit of the log store: a block of every group in the batch, with older entries given up on the way. */
+/** One durable commit of the log store, with a block per group and compaction of older entries. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -77,7 +77,7 @@ public class SaveBenchmark {
         }
     }
 
-    /** One commit, with making its batch. */
+    /** One commit, including building its batch. */
     @Benchmark
     public WriteBatch save() throws LogDbException {
         if (store == null || load == null) {

@@ -16,7 +16,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** A small command to bytes and back, in Thrift's binary protocol and in a plain form. */
+/** Encodes and decodes a small command, in Thrift's binary protocol and in a plain format. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -30,25 +30,21 @@ public class SerializationBenchmark {
             new BinaryForm("multi-raft-key".getBytes(UTF_8), "multi-raft-value".getBytes(UTF_8));
     private final byte[] binary = pair.encode();
 
-    /** A Thrift struct to bytes. */
     @Benchmark
     public byte[] thriftEncode() {
         return ThriftBytes.encode(command);
     }
 
-    /** And back. */
     @Benchmark
     public Command thriftDecode() {
         return ThriftBytes.decode(thrift, new Command());
     }
 
-    /** A key and a value to bytes. */
     @Benchmark
     public byte[] binaryEncode() {
         return pair.encode();
     }
 
-    /** And back; every time from the beginning. */
     @Benchmark
     public Object binaryDecode() {
         return BinaryForm.decode(binary);

@@ -6,8 +6,7 @@ import java.util.List;
 import org.openjdk.jmh.Main;
 
 /**
- * Runs the benchmarks of this package with JMH's own command line, and says how much each operation allocates. Forks get
- * the flags of this JVM.
+ * Runs this package's benchmarks with JMH's command line and its allocation profiler. Forks inherit this JVM's flags.
  */
 public final class SmallBenchmarks {
     private SmallBenchmarks() {}

@@ -12,7 +12,10 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What one block costs the protocol of all three replicas together: propose, replicate, acknowledge, commit, tell the followers. */
+/**
+ * The protocol cost of one block on all three replicas: propose, replicate, acknowledge, commit and send the commit
+ * index.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -34,7 +37,7 @@ public class StepBenchmark {
         return trio.replicate(entries, payload);
     }
 
-    /** A round of ReadIndex. */
+    /** One ReadIndex request with its quorum confirmation. */
     @Benchmark
     public long readIndex() {
         return trio.read(++readId);

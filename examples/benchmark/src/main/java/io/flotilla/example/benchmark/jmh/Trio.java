@@ -21,8 +21,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * The protocol of three replicas of one group, wired by hand: messages arrive at once, what is to be written is durable at once, and time
- * stands still. What remains is what the protocol itself costs. Owned by one thread.
+ * Three Raft replicas of one group with instant delivery, instant durability and a stopped clock, so that only the
+ * protocol's own cost remains. Owned by one thread.
  */
 final class Trio {
     private static final long GROUP = 1;
@@ -40,7 +40,7 @@ final class Trio {
     private final Deque<Message> network = new ArrayDeque<>();
     private final EntryBlockBuilder builder = new EntryBlockBuilder();
 
-    /** Three new replicas, of which the first leads. */
+    /** Creates the replicas, and elects the first. */
     Trio() {
         TreeMap<Long, String> voters = new TreeMap<>();
         for (long id = 1; id <= REPLICAS; id++) {
@@ -80,7 +80,7 @@ final class Trio {
         return leader().commitIndex();
     }
 
-    /** Asks for a linearizable read and steps until it is granted. Returns its index. */
+    /** Steps all replicas through one ReadIndex request. Returns the commit index. */
     long read(long readId) {
         leader().step(new LocalInput.Read(readId), NOW_NS);
         settle();

@@ -6,10 +6,9 @@ import java.io.IOException;
 import java.util.Random;
 
 /**
- * The file system of the last node is full, and later has space again. Half the time the node is restarted while it is full. It is
- * restarted in any case when there is space again, though it does not need that: the log store refuses what finds no space, and the
- * example's state machine keeps it in memory and writes it later. The restart takes that memory away, so that the node has to find in its
- * log what its state machine had no space for.
+ * Fills the last node's file system, and later frees it. Half the time, the node is restarted on the full disk. It is
+ * always restarted after the space is freed, although it does not need that: the restart discards the writes that its
+ * state machine held in memory, so it must recover them from its log.
  */
 final class DiskFull implements Fault {
     @Override

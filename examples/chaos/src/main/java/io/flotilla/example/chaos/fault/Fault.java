@@ -4,36 +4,35 @@ import io.flotilla.example.chaos.Deployment;
 import java.io.IOException;
 import java.util.Random;
 
-/** Something that goes wrong, and is put right again. Used by one thread, the nemesis'. */
+/** A fault that can be injected and healed. Used only by the nemesis thread. */
 public interface Fault {
-    /** One word for the figures, such as {@code kill}. */
+    /** Returns the name in the results, such as {@code kill}. */
     String kind();
 
-    /** Why it cannot be done on this machine, in words; empty when it can. */
+    /** Returns why this machine does not support the fault; empty if it does. */
     default String refusal(Deployment deployment) {
         return "";
     }
 
     /**
-     * Begins.
+     * Injects the fault.
      *
-     * @param random where to draw what is left open, such as the victim
-     * @return what happens, in words
+     * @param random for choices such as the victim
+     * @return a description for the log
      */
     String begin(Deployment deployment, Random random) throws IOException;
 
     /**
-     * Puts it right. Does not wait for the nodes to recover: the nemesis does.
+     * Heals the fault, without waiting for the nodes to recover.
      *
-     * @throws Violation if something happened that never may
+     * @throws Violation if a safety property was violated
      */
     void end(Deployment deployment) throws IOException, Violation;
 
-    /** The product did what it never may. */
+    /** A violation of a safety property. */
     final class Violation extends Exception {
         private static final long serialVersionUID = 1;
 
-        /** What, in words. */
         public Violation(String message) {
             super(message);
         }

@@ -3,7 +3,7 @@ package io.flotilla.example.chaos.fault;
 import java.util.ArrayList;
 import java.util.List;
 
-/** All faults that there are. */
+/** The catalogue of faults. */
 public final class Faults {
     private Faults() {}
 

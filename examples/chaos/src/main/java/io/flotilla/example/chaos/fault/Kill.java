@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** SIGKILL, to one node or, one time in four, to all at once; and a restart with the data that is there. */
+/** Kills one node with SIGKILL, or all nodes one time in four, and restarts them on their data. */
 final class Kill implements Fault {
     private static final int ALL_ONE_IN = 4;
 

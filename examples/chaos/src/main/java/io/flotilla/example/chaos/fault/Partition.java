@@ -6,13 +6,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** Links are cut, in one of five shapes. */
+/** A network partition in one of five shapes. */
 final class Partition implements Fault {
     private final Shape shape;
 
-    /** Which links are cut. Nodes come in an order that was drawn. */
+    /** Which links are cut. The nodes are in random order. */
     enum Shape {
-        /** One node is alone. */
+        /** One node is isolated. */
         ISOLATE {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
@@ -21,7 +21,7 @@ final class Partition implements Fault {
                 }
             }
         },
-        /** Two parts, as equal as can be, that do not see each other. */
+        /** Two halves that cannot reach each other. */
         HALVES {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
@@ -32,7 +32,7 @@ final class Partition implements Fault {
                 }
             }
         },
-        /** Two parts that only the last node sees both of. */
+        /** Two halves that are connected only through the last node. */
         BRIDGE {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
@@ -44,7 +44,7 @@ final class Partition implements Fault {
                 }
             }
         },
-        /** One node hears the others and is not heard. */
+        /** One node receives but cannot send. */
         ONE_WAY {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
@@ -53,7 +53,7 @@ final class Partition implements Fault {
                 }
             }
         },
-        /** Each hears only the one before it: a ring of one-way links. */
+        /** Each node receives only from its predecessor, in a ring. */
         RING {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {

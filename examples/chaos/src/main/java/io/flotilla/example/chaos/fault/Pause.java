@@ -4,7 +4,7 @@ import io.flotilla.example.chaos.Deployment;
 import java.io.IOException;
 import java.util.Random;
 
-/** SIGSTOP, and later SIGCONT: a node that believes that no time has passed. */
+/** Freezes a node with SIGSTOP, and resumes it with SIGCONT. */
 final class Pause implements Fault {
     private int victim;
 

@@ -9,26 +9,23 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
- * Whether a node that lost its data is refused, which it tells at {@code /readyz} in the words of each other node. Every other node must have
- * said so, for the wiped one may have promised something to any of them. That it is not ready is not enough: a node that hangs is not
- * ready either.
+ * Checks that every other node refuses a wiped node, which may have sent any of them a vote or an acknowledgement. The
+ * wiped node quotes the refusals in {@code /readyz}. Being unready is not enough, because a hung node is unready too.
  */
 final class Refusal {
     private final String id;
-    /** Nodes whose refusal was not heard of yet. */
+    /** Nodes whose refusal has not been seen yet. */
     private final TreeSet<String> missing;
 
     private String last = "nothing";
 
-    /** One question to the wiped node whether it is ready. */
+    /** Requests the wiped node's {@code /readyz}. */
     @FunctionalInterface
     interface Question {
         NodeClient.Reply ask() throws IOException;
     }
 
     /**
-     * Nothing was heard yet.
-     *
      * @param id the wiped node
      * @param others all other nodes
      */
@@ -38,10 +35,10 @@ final class Refusal {
     }
 
     /**
-     * Asks until every other node has refused it.
+     * Polls until every other node has refused the wiped one.
      *
-     * @param again waits a little; false when it is not worth asking again
-     * @throws Violation if the node is ready to serve, or was not refused by all others when {@code again} gave up
+     * @param again pauses, and returns whether to poll again
+     * @throws Violation if the node is ready, or a refusal is still missing when polling ends
      */
     void await(Question question, BooleanSupplier again) throws Violation {
         do {
@@ -65,7 +62,7 @@ final class Refusal {
         missing.removeIf(other -> words(other).matcher(last).find());
     }
 
-    /** What the wiped node was told by another one: the handshake's refusal, as raft-core words it. */
+    /** Matches the handshake error with which {@code other} refuses the wiped node. */
     private Pattern words(String other) {
         return Pattern.compile(Pattern.quote("refused by " + other + ": host " + id + " ")
                 + "(?:(?!refused by ).)*?wiped or replaced");

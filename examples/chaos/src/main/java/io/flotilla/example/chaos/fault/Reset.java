@@ -3,7 +3,7 @@ package io.flotilla.example.chaos.fault;
 import io.flotilla.example.chaos.Deployment;
 import java.util.Random;
 
-/** The connections of some links break again and again, in the middle of a frame. */
+/** Repeatedly resets the connections of some links in the middle of a frame. */
 final class Reset implements Fault {
     @Override
     public String kind() {

@@ -3,7 +3,7 @@ package io.flotilla.example.chaos.fault;
 import io.flotilla.example.chaos.Deployment;
 import java.util.Random;
 
-/** Links hold back what they carry, each for another time, at most 400 ms: now and then longer than a heartbeat, less than an election. */
+/** Delays some links by up to 400 ms each, which can exceed the heartbeat interval but not the election timeout. */
 final class Slow implements Fault {
     private static final int MOST_MS = 400;
 

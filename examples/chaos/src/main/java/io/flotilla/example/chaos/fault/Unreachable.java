@@ -5,7 +5,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** No node reaches one node, which still reaches all others. It lasts long enough for that node's probe to be judged. */
+/** Cuts all links to one node, which can still send. It lasts long enough to check that node's readiness probe. */
 final class Unreachable implements Fault {
     private static final long SHORTEST_SECONDS = 12;
 

@@ -15,14 +15,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A node comes back without its data, and must be refused: it would vote a second time where it voted before. Then its data is put back,
- * and it takes part again. What a node that was not refused wrote is kept.
+ * Restarts a node without its data. Its peers must refuse it, because it could vote twice in a term. Then its data is
+ * restored and it rejoins. If it was not refused, the data that it wrote is kept.
  */
 final class Wipe implements Fault {
     private static final int TIMEOUT_MS = 1_000;
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** How long the refusals may take: the JVM starts, dials every other node, and those may be starting too. */
+    /**
+     * The timeout for the refusals. The JVM must start and connect to every other node, and those may be starting too.
+     */
     private static final long REFUSED_NS = TimeUnit.SECONDS.toNanos(60);
 
     private int victim;
@@ -37,7 +39,7 @@ final class Wipe implements Fault {
         victim = random.nextInt(deployment.size());
         NodeProcess node = deployment.node(victim);
         node.kill();
-        node.awaitGone(); // and its lock free
+        node.awaitGone(); // releases its directory lock
         Files.move(node.dataDir(), deployment.aside(victim), StandardCopyOption.ATOMIC_MOVE);
         deployment.start(node);
         return "restart of " + node.id() + " with wiped data, which must be refused";

@@ -21,7 +21,7 @@ enum Operation {
             replaceDisk(deployment, node);
         }
     },
-    /** Wipes a second node as soon as the first is ready, which loses data if that claims too much. */
+    /** Wipes a second node as soon as the first is ready, which loses data if the first reports ready too early. */
     WIPE_TWO(true) {
         @Override
         void run(Deployment deployment, NodeProcess node) throws IOException {

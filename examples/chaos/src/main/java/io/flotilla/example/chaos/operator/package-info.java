@@ -1,4 +1,4 @@
-/** What an operator does to a cluster while faults happen: membership changes, restarts, backups and checks. */
+/** Operator tasks that run during faults: membership changes, restarts, backups and checks. */
 @NullMarked
 package io.flotilla.example.chaos.operator;
 

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The three nodes of the demo and the directory they live in. */
+/** The three nodes of the demo and their directory. */
 final class Cluster {
     private static final int NODES = 3;
     private static final Pattern LEADER = Pattern.compile("\"LeaderId\":(\\d+)");
@@ -19,10 +19,10 @@ final class Cluster {
     private final Path directory;
     private final List<NodeProcess> nodes = new ArrayList<>();
 
-    /** Where each node serves Thrift; empty if none does. */
+    /** Empty if Thrift is disabled. */
     private final List<Integer> thriftPorts;
 
-    /** Chooses free ports on the loopback address; nothing runs yet. */
+    /** Chooses free loopback ports. It starts no node. */
     Cluster(Path directory, int groups, boolean thrift) throws IOException {
         this.directory = directory;
         List<Integer> ports = RunDirectory.freePorts((thrift ? 3 : 2) * NODES);
@@ -40,7 +40,7 @@ final class Cluster {
         }
     }
 
-    /** Where each node serves Thrift, on the loopback address; empty if none does. */
+    /** Returns each node's Thrift port; empty if Thrift is disabled. */
     List<Integer> thriftPorts() {
         return thriftPorts;
     }
@@ -78,7 +78,7 @@ final class Cluster {
         RunDirectory.remove(directory);
     }
 
-    /** Writes {@code nodes.json} beside the nodes' directories: how to reach each and how to start it again. */
+    /** Writes {@code nodes.json}, with the addresses and the restart command of each node. */
     Path describe() throws IOException {
         List<Map<String, Object>> all = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {

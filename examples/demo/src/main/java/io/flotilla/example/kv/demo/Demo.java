@@ -12,8 +12,8 @@ import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine;
 
 /**
- * Three nodes as processes, a load over HTTP, a kill in the middle of it, a restart, and a look at every acknowledged key on every node.
- * Exit code 0 when nothing was lost and everything was done, 1 when something is wrong, 2 for arguments that make no sense.
+ * Writes to three node processes over HTTP, kills and restarts one, and reads every acknowledged key on every node.
+ * Exit codes: 0 on success, 1 if a write failed or was lost, 2 for invalid arguments.
  */
 public final class Demo {
     private static final int EXIT_WRONG = 1;
@@ -54,7 +54,7 @@ public final class Demo {
         System.exit(code);
     }
 
-    /** Runs the demo; its exit code. */
+    /** Runs the demo, and returns its exit code. */
     static int run(DemoOptions options) {
         Demo demo;
         try {
@@ -75,7 +75,7 @@ public final class Demo {
         }
     }
 
-    /** Leaves nothing behind, unless the nodes were to be kept and the demo came to its end. Runs on Ctrl-C too. */
+    /** Stops the nodes and deletes their data, unless the demo finished with {@code --keep}. Also runs on Ctrl-C. */
     private synchronized void cleanUp() {
         if (!finished || !options.keep) {
             cluster.remove();
@@ -112,7 +112,7 @@ public final class Demo {
         return report(load, seconds);
     }
 
-    /** Waits until so many are acknowledged, or the load has ended, telling how it goes. */
+    /** Prints progress until {@code count} writes are acknowledged or the load ends. */
     private static void awaitAcked(Load load, int count, long begin) {
         long lastNs = System.nanoTime();
         while (load.acked() < count && !load.isDone()) {

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import java.util.SplittableRandom;
 
 /**
- * Records like those of the model's generator, as JSON text: an id, a name of 20 characters, 1 to 100 small numbers, 1 to 50 pairs of
+ * Records like those of mraft's generator, as JSON text: an id, a name of 20 characters, 1 to 100 small numbers, 1 to 50 pairs of
  * names, a time; 1.5 KB on average, 3 KB at most. The key is {@code <AttrID>_<AttrName>}.
  */
 final class GeneratedRecords implements Records {
@@ -20,7 +20,7 @@ final class GeneratedRecords implements Records {
     private final int count;
     private final long seed;
 
-    /** {@code count} records that follow from {@code seed}. */
+    /** The same seed gives the same records. */
     GeneratedRecords(int count, long seed) {
         this.count = count;
         this.seed = seed;

@@ -12,13 +12,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Three nodes under load: a fourth joins, one that leads is removed and stopped, another loses its disk and joins again. Then every acknowledged key is
- * read on each member. Exit code 0 when nothing was lost, 1 when something is wrong.
+ * Changes the membership of three nodes under load: a fourth joins, a leader is removed and stopped, and another node
+ * loses its disk and rejoins. Then every acknowledged key is read on each member. Exits with 0 if nothing was lost,
+ * and otherwise with 1.
  */
 public final class Grow {
     private static final int GROUPS = 6;
 
-    /** Few, so that a node that starts gets its share of a machine with two cores. */
+    /** Few, so that a starting node gets enough CPU on two cores. */
     private static final int CLIENTS = 4;
 
     private static final int MAX_RECORDS = 10_000_000;
@@ -43,7 +44,7 @@ public final class Grow {
         all.addAll(cluster.nodes());
     }
 
-    /** @param arguments the directory under which the run makes its own */
+    /** @param arguments the parent of this run's directory */
     public static void main(String[] arguments) {
         int code = 1;
         try {
@@ -122,7 +123,7 @@ public final class Grow {
         say("  done after " + ms + " ms");
     }
 
-    /** Asks a member until the node is gone from every group, as an operator would. */
+    /** Repeats the removal request until the node has left every group, as an operator would. */
     private static void remove(NodeProcess leaving, NodeProcess member) throws IOException {
         long begin = System.nanoTime();
         NodeClient client = new NodeClient(member.httpPort());

@@ -10,9 +10,9 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A user's own data: a record per line of a file. The value is the line as it stands, byte for byte, without the line feed that ends it:
- * it need not be text, may be empty, and keeps a carriage return. The key is the SHA-256 of these bytes in lower-case hexadecimal digits.
- * Lines that occur again are the same record.
+ * Records from a user's file, one per line. The value is the line's exact bytes without the line feed: it may be
+ * binary or empty, and keeps a carriage return. The key is the SHA-256 of the value in lower-case hexadecimal.
+ * Duplicate lines are one record.
  */
 final class InputRecords implements Records {
     private static final long MAX_FILE_BYTES = 256L << 20;
@@ -36,8 +36,8 @@ final class InputRecords implements Records {
     /**
      * Reads the whole file.
      *
-     * @throws IOException in words, if it cannot be read, has no line, is larger than 256 MiB or 10 million lines, or has a line that is
-     *     longer than a value may be
+     * @throws IOException if it is unreadable or empty, exceeds 256 MiB or 10 million lines, or has a line longer than
+     *     the largest value
      */
     static InputRecords read(Path path) throws IOException {
         if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
@@ -122,7 +122,10 @@ final class InputRecords implements Records {
         }
     }
 
-    /** Which lines occurred, by content, in a few bytes a line: open addressing over record numbers, of which 0 stands for none. */
+    /**
+     * A compact set of lines, by content. It uses open addressing; a slot holds the record number plus one, or 0 if it
+     * is empty.
+     */
     private static final class LineTable {
         private final byte[] file;
         private final int[] starts;
@@ -136,7 +139,7 @@ final class InputRecords implements Records {
             this.slots = new int[Integer.highestOneBit(starts.length) << 2];
         }
 
-        /** Adds record {@code number}; false if one with the same bytes is there. */
+        /** Adds record {@code number}. Returns false if it is a duplicate. */
         boolean add(int number) {
             int slot = hash(number) & (slots.length - 1);
             while (slots[slot] != 0) {
@@ -155,7 +158,7 @@ final class InputRecords implements Records {
             for (int i = starts[number]; i < ends[number]; i++) {
                 hash = 31 * hash + file[i];
             }
-            hash *= 0x9E3779B9; // the low bits of such a sum say little
+            hash *= 0x9E3779B9; // the low bits of the sum are poorly distributed
             return hash ^ (hash >>> 16);
         }
     }

@@ -13,8 +13,8 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Writes every record through clients that each wait for their answer. A write whose outcome is not known is sent again, to the next node: the
- * same key with the same value, so twice is as good as once. Latency is from the first sending to the acknowledgement.
+ * Writes every record with closed-loop clients. A write with an unknown outcome is retried on the next node, which is
+ * safe because it is idempotent. Latency is measured from the first attempt to the acknowledgement.
  */
 final class Load {
     private static final long GIVE_UP_NS = TimeUnit.SECONDS.toNanos(60);
@@ -35,7 +35,9 @@ final class Load {
     /** By group: when a write that was sent after the kill was first acknowledged; 0 for not yet. */
     private final AtomicLongArray firstAckAfterKillNs;
 
-    /** By group: when a write was acknowledged last, 0 for never; and the longest time between two that came one after the other. */
+    /**
+     * By group: the time of the last acknowledgement (0 for none), and the longest gap between two acknowledgements.
+     */
     private final AtomicLongArray lastAckNs;
 
     private final AtomicLongArray longestPauseNs;
@@ -72,17 +74,17 @@ final class Load {
         });
     }
 
-    /** Begins no more writes; those under way end. */
+    /** Stops starting writes. Those in flight finish. */
     void end() {
         ended = true;
     }
 
-    /** How many records were begun, from number 0 on. */
+    /** Returns the number of records that were started, counting from record 0. */
     int begun() {
         return Math.min(next.get(), records.count());
     }
 
-    /** The longest time in which some group acknowledged nothing between two writes, in ms. */
+    /** Returns the longest gap between two acknowledgements in any group. */
     long longestPauseMs() {
         long worst = 0;
         for (int group = 0; group < groups; group++) {
@@ -91,7 +93,7 @@ final class Load {
         return TimeUnit.NANOSECONDS.toMillis(worst);
     }
 
-    /** A node was killed just now. */
+    /** Records the time of the kill. */
     void onKill() {
         killedAtNs = System.nanoTime();
     }
@@ -118,7 +120,9 @@ final class Load {
         return latencyUs;
     }
 
-    /** How long the worst group took from the kill to its first acknowledgement after it, in ms; -1 when no group was written after it. */
+    /**
+     * Returns the longest time from the kill to a group's next acknowledgement; -1 if no group was written after it.
+     */
     long longestUnavailableMs() {
         long worst = -1;
         for (int group = 0; group < groups; group++) {
@@ -153,7 +157,7 @@ final class Load {
         }
     }
 
-    /** Writes one record, however often it takes; the node that acknowledged it. */
+    /** Writes one record with retries. Returns the index of the last node used. */
     private int write(int number, List<NodeClient> connections, int from) {
         String key = records.key(number);
         byte[] value = records.value(number);
@@ -185,7 +189,7 @@ final class Load {
         }
     }
 
-    /** The status of the answer; 0 for none: the outcome is not known, so it is sent again. */
+    /** Returns the HTTP status, or 0 if there was no response. */
     private int send(NodeClient node, String key, byte[] value) {
         try {
             NodeClient.Reply reply = node.put(key, value);
@@ -204,7 +208,7 @@ final class Load {
         return lastError;
     }
 
-    /** True if sending it again cannot help. */
+    /** Whether a retry cannot succeed. */
     private static boolean isRefused(int status) {
         return status >= BAD_REQUEST && status < SERVER_ERROR && status != TOO_MANY_REQUESTS;
     }

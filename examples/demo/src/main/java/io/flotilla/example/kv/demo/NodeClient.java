@@ -17,14 +17,14 @@ import java.util.Arrays;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** One client's connection to one node: connects when it has to, sends one request at a time. Used by one thread. */
+/** A blocking HTTP client for one node. It connects on demand. Used by one thread. */
 public final class NodeClient implements AutoCloseable {
     private static final int TIMEOUT_MS = 10_000;
     private static final int BUFFER_BYTES = 16 * 1024;
     private static final String HEX = "0123456789ABCDEF";
     private static final byte[] PREFIX = "val=".getBytes(ISO_8859_1);
 
-    /** Whether a byte stands for itself in a form; bytes that are no ASCII never do. */
+    /** The bytes that need no percent-encoding in a form. */
     private static final boolean[] UNRESERVED = new boolean[256];
 
     static {
@@ -38,15 +38,9 @@ public final class NodeClient implements AutoCloseable {
     private @Nullable Socket socket;
     private InputStream in = InputStream.nullInputStream();
 
-    /**
-     * What a node answered.
-     *
-     * @param status HTTP status
-     * @param body its bytes
-     */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    /** An HTTP response. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Reply(int status, byte[] body) {
-        /** The body as text. */
         public String text() {
             return new String(body, java.nio.charset.StandardCharsets.UTF_8);
         }
@@ -56,17 +50,17 @@ public final class NodeClient implements AutoCloseable {
         this(port, TIMEOUT_MS);
     }
 
-    /**
-     * Connects to nothing yet.
-     *
-     * @param timeoutMs how long it waits for a connection, and for each part of an answer
-     */
+    /** @param timeoutMs the timeout for connecting, and for each read */
     public NodeClient(int port, int timeoutMs) {
         this.port = port;
         this.timeoutMs = timeoutMs;
     }
 
-    /** Stores a value. @throws IOException if no answer came: the outcome is not known */
+    /**
+     * Stores a value.
+     *
+     * @throws IOException if there is no response, so that the outcome is unknown
+     */
     public Reply put(String key, byte[] value) throws IOException {
         return request("POST", "/raft/key?key=" + key, form(value));
     }
@@ -116,7 +110,11 @@ public final class NodeClient implements AutoCloseable {
                 .sum();
     }
 
-    /** Removes a value. @throws IOException if no answer came: the outcome is not known */
+    /**
+     * Deletes a key.
+     *
+     * @throws IOException if there is no response, so that the outcome is unknown
+     */
     public Reply delete(String key) throws IOException {
         return request("DELETE", "/raft/key?key=" + key, new byte[0]);
     }
@@ -136,7 +134,7 @@ public final class NodeClient implements AutoCloseable {
         }
     }
 
-    /** A request without a body, and a connection for it alone. */
+    /** Sends a request without a body, and closes the connection. */
     Reply once(String method, String target) throws IOException {
         try {
             return request(method, target, new byte[0]);
@@ -153,7 +151,7 @@ public final class NodeClient implements AutoCloseable {
             try {
                 open.close();
             } catch (IOException e) {
-                return; // nothing was to come from it
+                return; // the socket is no longer needed
             }
         }
     }

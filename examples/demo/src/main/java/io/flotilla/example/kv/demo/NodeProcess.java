@@ -13,16 +13,16 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node: a JVM of its own that can be killed and started again with the same arguments. Its methods may be called by any thread, by one
- * at a time.
+ * A node in its own JVM, which can be killed and restarted with the same arguments. Any thread may call it, one at a
+ * time.
  */
 public final class NodeProcess {
     private static final long STOP_SECONDS = 15;
     private static final long POLL_NS = 50_000_000;
 
     /**
-     * A node of the demo lives for a minute, so that compiling its code costs more than running it: the quick compiler alone gives
-     * 1.4 times the writes per second. A node that is to live longer does better without that flag.
+     * A demo node runs for about a minute, too short to repay the optimizing compiler: C1 alone gives 1.4 times the
+     * write rate. Long-running nodes do better without that flag.
      */
     private static final List<String> JVM_FLAGS =
             List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData");
@@ -37,10 +37,10 @@ public final class NodeProcess {
     private boolean ended;
 
     /**
-     * A founder of a deployment; nothing runs yet.
+     * Describes an initial member, without starting it.
      *
-     * @param directory in which the node makes a directory of its own, named by its id
-     * @param members every host as {@code id=host:port}, separated by commas, as this node reaches it
+     * @param directory the parent of its data directory, which is named by its id
+     * @param members comma-separated {@code id=host:port} of every host, as this node reaches it
      */
     public NodeProcess(String id, int httpPort, int raftPort, Path directory, String members, int groups) {
         this(id, httpPort, raftPort, directory);
@@ -54,7 +54,7 @@ public final class NodeProcess {
         this.dataDir = directory.resolve(id);
         this.command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        // The flags that Flotilla needs are those that this JVM was started with.
+        // Pass on this JVM's module access flags, which Flotilla needs.
         for (String flag : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
             if (flag.startsWith("--add-opens")
                     || flag.startsWith("--enable-native-access")
@@ -63,7 +63,7 @@ public final class NodeProcess {
             }
         }
         command.addAll(JVM_FLAGS);
-        // What a library unpacks and a SIGKILL leaves behind goes with the directory.
+        // Native libraries that a SIGKILL leaves unpacked are then deleted with the directory.
         temporary = directory.resolve("tmp");
         command.addAll(List.of("-Djava.io.tmpdir=" + temporary, "-cp", System.getProperty("java.class.path")));
         command.addAll(
@@ -71,16 +71,16 @@ public final class NodeProcess {
     }
 
     /**
-     * A node that joins a deployment; nothing runs yet.
+     * Describes a joining node, without starting it.
      *
-     * @param memberHttpPort where a member serves HTTP, on the loopback address
+     * @param memberHttpPort a member's HTTP port on the loopback address
      */
     static NodeProcess joining(String id, int httpPort, int raftPort, Path directory, int memberHttpPort) {
         return new NodeProcess(id, httpPort, raftPort, directory)
                 .with("--host.address=127.0.0.1:" + raftPort, "--join=127.0.0.1:" + memberHttpPort);
     }
 
-    /** A node that finds its cluster through seeds, given as HTTP addresses; nothing runs yet. */
+    /** Describes a node that finds its cluster through seeds, given as HTTP addresses, without starting it. */
     public static NodeProcess seeded(String id, int httpPort, int raftPort, Path directory, List<String> seeds) {
         return new NodeProcess(id, httpPort, raftPort, directory)
                 .with(
@@ -89,58 +89,53 @@ public final class NodeProcess {
                         "--bootstrap.expect=" + seeds.size());
     }
 
-    /** Adds settings, such as {@code --thrift.port=7004}, to those that it is started with. */
+    /** Adds flags, such as {@code --thrift.port=7004}. */
     public NodeProcess with(String... settings) {
         command.addAll(List.of(settings));
         return this;
     }
 
-    /** Lets it not say where it is, so that the others reach it as their own {@code members} say. */
+    /** Stops the node from advertising an address, so that each peer uses its own {@code members} setting. */
     public NodeProcess unadvertised() {
         return with("--host.address=0.0.0.0:" + raftPort, "--host.listen=127.0.0.1:" + raftPort);
     }
 
-    /** The host id. */
     public String id() {
         return id;
     }
 
-    /** Where it serves HTTP, on the loopback address. */
     public int httpPort() {
         return httpPort;
     }
 
-    /** Where it listens for other nodes. */
     public int raftPort() {
         return raftPort;
     }
 
-    /** Where it keeps everything. */
     public Path dataDir() {
         return dataDir;
     }
 
-    /** The arguments that start this node again. */
+    /** Returns the command line that starts this node. */
     public List<String> command() {
         return command;
     }
 
-    /** The process; -1 if it was never started. */
+    /** Returns the process id; -1 if it was never started. */
     public long pid() {
         Process running = process;
         return running == null ? -1 : running.pid();
     }
 
-    /** True while the process runs. */
     public boolean isAlive() {
         Process running = process;
         return running != null && running.isAlive();
     }
 
     /**
-     * Starts the process; what it prints is added to {@code node.log} in its data directory.
+     * Starts the process. Its output is appended to {@code node.log} in its data directory.
      *
-     * @throws IOException if it cannot be started, or has been ended for good
+     * @throws IOException if it cannot be started, or after {@link #end}
      */
     public synchronized void start() throws IOException {
         if (ended) {
@@ -155,7 +150,7 @@ public final class NodeProcess {
                 .start();
     }
 
-    /** SIGKILL. */
+    /** Sends SIGKILL. */
     public void kill() {
         Process running = process;
         if (running != null) {
@@ -163,14 +158,14 @@ public final class NodeProcess {
         }
     }
 
-    /** SIGKILL, for good: {@link #start} fails from here on, also in another thread. Waits for the process to be gone. */
+    /** Kills the process and waits for its exit. Later calls of {@link #start} fail, in any thread. */
     public synchronized void end() {
         ended = true;
         kill();
         awaitGone();
     }
 
-    /** Waits for a process that was killed to be gone. */
+    /** Waits for a killed process to exit. */
     public void awaitGone() {
         Process running = process;
         try {
@@ -182,7 +177,11 @@ public final class NodeProcess {
         }
     }
 
-    /** Waits until the node says that it can serve every group. @throws IOException if it died, or does not in time */
+    /**
+     * Waits until {@code /readyz} succeeds.
+     *
+     * @throws IOException if the process exits, or on timeout
+     */
     public void awaitReady(long timeoutSeconds) throws IOException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
         String last = "nothing";

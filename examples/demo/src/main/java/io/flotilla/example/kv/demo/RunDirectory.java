@@ -10,11 +10,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a run takes of the machine and gives back: ports and a directory. */
+/** Allocates the ports of a run, and deletes its directory. */
 public final class RunDirectory {
     private RunDirectory() {}
 
-    /** Ports of the loopback address that nobody listens on now, all different. */
+    /** Returns distinct loopback ports that are currently free. */
     public static List<Integer> freePorts(int count) throws IOException {
         List<ServerSocket> held = new ArrayList<>();
         List<Integer> ports = new ArrayList<>();
@@ -32,7 +32,7 @@ public final class RunDirectory {
         return ports;
     }
 
-    /** Removes a directory with all that is in it, if it is there; says on standard error what cannot be removed. */
+    /** Deletes a directory tree if it exists. Prints a failure to standard error. */
     public static void remove(Path directory) {
         if (!Files.exists(directory)) {
             return;

@@ -50,7 +50,7 @@ public final class Scale {
                 .paced(WRITES_PER_SECOND);
     }
 
-    /** @param arguments the directory under which the run makes its own */
+    /** @param arguments the parent of this run's directory */
     public static void main(String[] arguments) throws InterruptedException {
         boolean good = false;
         try {

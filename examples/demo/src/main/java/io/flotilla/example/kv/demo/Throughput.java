@@ -40,7 +40,7 @@ public final class Throughput {
         this.cluster = cluster;
     }
 
-    /** @param arguments the directory under which the run makes its own, then "writes" or "scans" */
+    /** @param arguments the parent of this run's directory, then "writes" or "scans" */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Cluster cluster = new Cluster(
                 Files.createTempDirectory(

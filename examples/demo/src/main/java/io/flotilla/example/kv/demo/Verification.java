@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/** Reads every key on one node and compares: linearizable reads, answered by that node's own replicas. */
+/** Reads every key linearizably through one node, and compares the values. */
 final class Verification {
     private static final long GIVE_UP_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long PAUSE_NS = 20_000_000;
@@ -26,7 +26,7 @@ final class Verification {
         this.node = node;
     }
 
-    /** Begins to read everything, through so many connections. */
+    /** Starts the reads on {@code clients} connections. */
     void start(int clients) {
         for (int i = 0; i < clients; i++) {
             Thread thread = new Thread(this::readAll, "reader-" + i);
@@ -40,22 +40,22 @@ final class Verification {
         return threads.stream().noneMatch(Thread::isAlive);
     }
 
-    /** How many keys have been looked at. */
+    /** Returns the number of keys checked so far. */
     int read() {
         return right.get() + wrong.get() + unread.get();
     }
 
-    /** Keys whose value is what was written. */
+    /** Returns the number of keys with the expected value. */
     int right() {
         return right.get();
     }
 
-    /** Keys that are gone or have another value. */
+    /** Returns the number of keys that are missing or have a wrong value. */
     int wrong() {
         return wrong.get();
     }
 
-    /** Keys that the node did not answer for in time. */
+    /** Returns the number of keys whose read timed out. */
     int unread() {
         return unread.get();
     }
@@ -79,7 +79,7 @@ final class Verification {
                     return;
                 }
             } catch (IOException e) {
-                // asked again below
+                // retried below
             }
             LockSupport.parkNanos(PAUSE_NS);
         }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Operations on the cluster as a whole. Thread safe and non-blocking; futures fail with a {@link FlotillaException}. */
 public interface AdminService {
-    /** A configuration, and the moves that it calls for. */
+    /** A configuration and the moves that it requires. */
     record Plan(PlacementConfig config, List<Move> moves) {}
 
     /** A group's state, held by one node for a backup. */
@@ -24,7 +24,7 @@ public interface AdminService {
     /** Replaces the configuration that has the version of {@code next}, or only plans that. */
     CompletableFuture<Plan> configure(PlacementConfig next, boolean dryRun);
 
-    /** Needs no quorum, and is up to a second old. */
+    /** Returns the cluster's status. It needs no quorum, and is up to a second old. */
     CompletableFuture<ClusterStatus> status();
 
     /** As {@link #status}, for each group. */
@@ -33,7 +33,7 @@ public interface AdminService {
     /** As {@link #status}, for clients. */
     CompletableFuture<Routes> routes();
 
-    /** Moves a node's leaderships away, or ends that. Returns the groups that it still leads. */
+    /** Moves a node's leaderships away; {@code undo} lets it lead again. Returns the groups that it still leads. */
     CompletableFuture<List<Long>> drain(String hostId, boolean undo);
 
     CompletableFuture<@Nullable Void> transfer(long group, String hostId);

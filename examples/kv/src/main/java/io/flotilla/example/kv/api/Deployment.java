@@ -24,15 +24,14 @@ public record Deployment(String deployment, int groups, List<Host> hosts) {
      */
     public record Host(String id, String address, boolean connected) {}
 
-    /** The envelope of the HTTP API. */
     private record Envelope(@Nullable Deployment result) {}
 
-    /** The host with that id; null if it is none of the members. */
+    /** Returns the member with that id, or null. */
     public @Nullable Host host(String id) {
         return hosts.stream().filter(host -> host.id().equals(id)).findFirst().orElse(null);
     }
 
-    /** The fields by name, for JSON. */
+    /** Returns the fields by name, for JSON. */
     public Map<String, Object> fields() {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("deployment", deployment);
@@ -41,7 +40,11 @@ public record Deployment(String deployment, int groups, List<Host> hosts) {
         return fields;
     }
 
-    /** Reads what the HTTP API answers. @throws IllegalArgumentException if it is anything else */
+    /**
+     * Parses the response of {@code GET /raft/members}.
+     *
+     * @throws IllegalArgumentException if it is not a valid member list
+     */
     public static Deployment read(String json) {
         try {
             Envelope envelope = new Gson().fromJson(json, Envelope.class);
@@ -55,7 +58,7 @@ public record Deployment(String deployment, int groups, List<Host> hosts) {
         throw new IllegalArgumentException("fields are missing");
     }
 
-    /** JSON may leave anything out. */
+    /** Gson sets missing fields to null. */
     @SuppressWarnings("ConstantConditions")
     private static boolean isWhole(Deployment read) {
         return read.deployment != null

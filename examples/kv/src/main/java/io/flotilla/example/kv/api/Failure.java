@@ -25,7 +25,7 @@ public record Failure(Throwable cause, Outcome outcome, String message) {
         return of(thrown, false);
     }
 
-    /** The failure of a write. With {@link Outcome#APPLIED} it has succeeded, and only what it answered is lost. */
+    /** The failure of a write. With {@link Outcome#APPLIED} the write succeeded, and only its result is lost. */
     public static Failure ofWrite(Throwable thrown) {
         return of(thrown, true);
     }

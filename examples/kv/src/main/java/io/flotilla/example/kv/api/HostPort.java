@@ -13,7 +13,11 @@ import java.net.UnknownHostException;
 public record HostPort(String host, int port) {
     private static final int MAX_PORT = 65_535;
 
-    /** Reads {@code host:port} or {@code [v6]:port}. @throws IllegalArgumentException in words */
+    /**
+     * Parses {@code host:port} or {@code [v6]:port}.
+     *
+     * @throws IllegalArgumentException with a message for the user
+     */
     public static HostPort parse(String text) {
         int colon = text.lastIndexOf(':');
         String host = colon < 0 ? "" : text.substring(0, colon);
@@ -32,12 +36,14 @@ public record HostPort(String host, int port) {
         return new HostPort(host, port);
     }
 
-    /** True if it stands for all addresses of a machine. */
+    /** Whether this is a wildcard address, such as 0.0.0.0. */
     public boolean isWildcard() {
         return AdvertisedAddress.isWildcard(toString());
     }
 
-    /** True if only this machine can reach it. Names but {@code localhost} are not looked up: they count as reachable. */
+    /**
+     * Whether this is a loopback address. Names are not resolved, so the only name that counts is {@code localhost}.
+     */
     public boolean isLoopback() {
         if (host.equalsIgnoreCase("localhost")) {
             return true;
@@ -46,7 +52,7 @@ public record HostPort(String host, int port) {
         try {
             return literal && InetAddress.getByName(host).isLoopbackAddress();
         } catch (UnknownHostException e) {
-            return false; // no literal after all
+            return false; // not a valid IP literal
         }
     }
 

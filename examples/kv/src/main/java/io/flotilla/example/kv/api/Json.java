@@ -14,7 +14,7 @@ public final class Json {
 
     private Json() {}
 
-    /** Null, text, numbers, booleans, maps with text keys in their own order, and lists, as JSON. */
+    /** Serializes a value. Maps keep their iteration order. */
     public static String write(@Nullable Object value) {
         return escapeControls(GSON.toJson(value));
     }

@@ -24,14 +24,14 @@ public interface KvService {
      * Reads a key from this host's replica, or from the leader if it has none.
      *
      * @param key 1 to {@link io.flotilla.example.kv.store.KvCommand#MAX_KEY_BYTES} bytes
-     * @param linearizable true to see every write that was acknowledged before; false for what is applied here, however old
+     * @param linearizable true to see every write that was acknowledged before; false for the locally applied state, which may be stale
      */
     CompletableFuture<KvValue> get(byte[] key, boolean linearizable);
 
     /** Stores a value. Completes with the log index of the write when it is durable on a majority and applied by the leader. */
     CompletableFuture<Long> put(byte[] key, byte[] value);
 
-    /** Removes a key; completes as {@link #put} does, also when there was none. */
+    /** Deletes a key. Completes like {@link #put}, even if the key was absent. */
     CompletableFuture<Long> delete(byte[] key);
 
     /** Puts a value, or deletes the key if it is null, provided that the key has this revision; 0 means absent. */
@@ -43,28 +43,27 @@ public interface KvService {
     /** Lists keys of all groups in unsigned byte order. Fails if any group cannot be read. */
     CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable);
 
-    /** Returns the operations on the cluster as a whole. */
     AdminService admin();
 
     /** This host's replicas, by group. */
     List<GroupInfo> groups();
 
-    /** Where each host of the deployment is reached by the others: hostId to {@code host:port}. */
+    /** Returns the Raft address ({@code host:port}) of each host, by host id. */
     Map<String, String> addresses();
 
     /**
-     * What a new host has to know to join.
+     * Returns the cluster description that a joining host needs.
      *
-     * @throws FlotillaException.Unavailable if this host is not a member itself
+     * @throws FlotillaException.Unavailable if this host is not a member
      */
     Deployment deployment();
 
     /**
-     * Makes a host a voter of every group, and waits a moment for it. To ask again is to wait on.
+     * Starts to make a host a voter of every group, and waits briefly. Repeat the call to poll.
      *
-     * @param address where the others reach it, as {@code host:port}
-     * @param hostId its name; null for the host that is known to answer there
-     * @param store incarnation of the log store that it comes with; 0 for any
+     * @param address its Raft address, as {@code host:port}
+     * @param hostId its id; null for the host that is known at {@code address}
+     * @param store the incarnation of its log store; 0 for any
      */
     CompletableFuture<MemberChange> join(String address, @Nullable String hostId, long store);
 
@@ -74,23 +73,24 @@ public interface KvService {
     }
 
     /**
-     * Removes a host from every group, or withdraws that it was to join.
+     * Removes a host from every group, or cancels its pending addition.
      *
-     * @param address where it is; null if {@code hostId} says who
-     * @param hostId its name; null if {@code address} says who
+     * @param address its Raft address; null if {@code hostId} is given
+     * @param hostId its id; null if {@code address} is given
      */
     CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId);
 
     /** Cancels all pending membership changes, unless one has entered joint consensus. */
     CompletableFuture<MemberChange> cancel();
 
-    /** Lets this host's replica of a group take part again that failed, once what caused it is mended. Completes when it has started. */
+    /** Restarts this host's quarantined replica of a group, after the cause is fixed. Completes when it has started. */
     CompletableFuture<@Nullable Void> resume(long group);
 
     /**
-     * Checks a key that a client names. The store takes any bytes; front ends take UTF-8 text alone, so that each of them can name every key.
+     * Validates a client's key. The store accepts any bytes, but the servers accept only UTF-8, so that every API can
+     * address every key.
      *
-     * @throws FlotillaException.InvalidRequest in words, if the key is empty, too long or not UTF-8
+     * @throws FlotillaException.InvalidRequest if the key is empty, too long or not UTF-8
      */
     static void checkKey(byte[] key) {
         KvCommand.checkKey(key);
@@ -113,10 +113,10 @@ public interface KvService {
         return true;
     }
 
-    /** Why requests cannot be served now, in words; empty when they can. */
+    /** Returns why this node cannot serve requests; empty if it is ready. */
     String notReady();
 
-    /** What an operator has to do in time though requests are served, in words, such as to renew a certificate; empty if nothing. */
+    /** Returns problems that do not stop requests yet, such as a certificate that expires soon. */
     default List<String> warnings() {
         return List.of();
     }

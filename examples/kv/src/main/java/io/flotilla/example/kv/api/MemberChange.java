@@ -12,15 +12,15 @@ public record MemberChange(State state, String words, String detail) {
         this(state, words, "");
     }
 
-    /** How a change stands. */
+    /** The progress of a change. */
     public enum State {
-        /** In every group the members are what was asked for. */
+        /** Every group has the requested membership. */
         DONE,
-        /** Every group is on its way there and needs no more requests. */
+        /** Every group has started the change, and finishes it without further requests. */
         UNDER_WAY,
-        /** It contradicts the members that there are, or another change; nothing was begun. */
+        /** The request conflicts with the membership or a pending change. Nothing was started. */
         CONFLICT,
-        /** It names a host that nobody has heard of; nothing was begun. */
+        /** The request names an unknown host. Nothing was started. */
         UNKNOWN
     }
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param version its release; null from release 0.3, which does not report one
  * @param address the Raft address that it advertises; empty if it has none
- * @param configVersion of the configuration that it knows; 0 for none
+ * @param configVersion the version of its cached configuration; 0 for none
  * @param thrift its Thrift address; empty if it has none
  * @param notReady why it is not ready; empty if it is
  * @param diskBytes the size of its state, log store and snapshots

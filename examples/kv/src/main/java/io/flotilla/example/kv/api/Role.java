@@ -13,7 +13,6 @@ public enum Role {
         return compareTo(other) >= 0;
     }
 
-    /** Returns the name in lower case. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** What all commands share: help, the output format and progress bars. */
+/** Base class of the commands: help, the output format and progress bars. */
 @SuppressWarnings("NullAway.Init") // set by picocli
 abstract class Action implements Callable<Integer> {
     enum Format {

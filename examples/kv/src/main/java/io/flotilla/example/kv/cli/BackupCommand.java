@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         footerHeading = "%nExample:%n",
         footer = "  flotilla-kv backup /backup/kv.fkvb")
 final class BackupCommand extends ClusterAction {
-    /** Per group; the second one finds the new leader. */
+    /** Attempts per group. The second one finds the new leader. */
     private static final int ATTEMPTS = 2;
 
     @Parameters(paramLabel = "FILE", description = "Replaced only if the backup succeeds.")

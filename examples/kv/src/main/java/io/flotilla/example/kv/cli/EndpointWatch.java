@@ -21,7 +21,7 @@ final class EndpointWatch {
         int status(String address, String path, Duration timeout) throws IOException, InterruptedException;
     }
 
-    /** What a probe found, the best first. {@code FAILED} is a quick failure, which the request itself will explain. */
+    /** The result of a probe, best first. {@code FAILED} is a quick failure, which the request itself will explain. */
     private enum State {
         READY,
         UNREADY,

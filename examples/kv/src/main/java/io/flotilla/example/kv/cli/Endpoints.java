@@ -71,7 +71,7 @@ final class Endpoints {
     @Nullable
     Path key;
 
-    /** Of one request. */
+    /** The timeout of one request. */
     Duration timeout = Duration.ofSeconds(40);
 
     private @Nullable NodeHttpClient http;

@@ -73,7 +73,7 @@ final class KeyCommands {
         }
     }
 
-    /** What put and del share. */
+    /** Base class of put and del. */
     abstract static class Write extends ClusterAction {
         @Parameters(index = "0", paramLabel = "KEY")
         String key = "";

@@ -100,7 +100,7 @@ public final class ClusterConfig {
                         .thenApply(stored -> new AdminService.Plan(stored, moves)));
     }
 
-    /** Nodes are told at once, so that none goes on changing memberships by itself. */
+    /** Stores a configuration and notifies the nodes at once, so that they stop changing memberships on their own. */
     CompletableFuture<PlacementConfig> store(PlacementConfig next) {
         return host.placement()
                 .update(next, NodeCalls.TIMEOUT)
@@ -137,7 +137,7 @@ public final class ClusterConfig {
                         executor);
     }
 
-    /** Agrees on the initial member through group 0. A choice stands while that node is a member. */
+    /** Agrees on the initial member through group 0. The choice is kept while that node is a member. */
     private CompletableFuture<String> initialMember(PlacementConfig first) {
         String proposed = first.hosts().firstKey();
         return host.read(0, new KvQuery.Get(METADATA_KEY), NodeCalls.TIMEOUT).thenCompose(answer -> {

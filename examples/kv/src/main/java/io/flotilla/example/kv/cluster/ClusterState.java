@@ -27,10 +27,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all nodes reported in one poll, and what follows from it for operators and clients.
+ * The reports of all nodes from one poll. The cluster's status and the clients' routes are derived from it.
  *
  * @param config null if none is stored
- * @param reports all done
+ * @param reports completed futures, by node
  */
 record ClusterState(
         KvConfig settings,
@@ -108,7 +108,7 @@ record ClusterState(
                 .map(id -> node(id, replicas.getOrDefault(id, 0), leaders.getOrDefault(id, 0)))
                 .toList();
         List<ClusterStatus.Problem> problems = new ArrayList<>();
-        // Nodes of an earlier release do not report which groups they lead.
+        // Nodes of release 0.2 or earlier do not report which groups they lead.
         if (reports.keySet().stream().noneMatch(this::isOutdated)) {
             groupProblems(groups, problems);
         }

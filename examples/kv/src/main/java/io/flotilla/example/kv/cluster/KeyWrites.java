@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Puts, deletes, conditional writes and batches. Thread safe. */
 public final class KeyWrites {
-    /** The most that the gets of one batch return; each group with a get has an equal share. */
+    /** Limit on the bytes that the gets of one batch return. Each group with a get has an equal share. */
     private static final int MAX_RESULT_BYTES = 8_000_000;
 
     private final SessionWriter writer;
@@ -110,7 +110,7 @@ public final class KeyWrites {
                     }
                     return results(batch, page.items(), 0);
                 })
-                // A leader of an earlier release does not know the query, and serves the gets through its log.
+                // A leader of release 0.3 does not know the query, and serves the gets through its log.
                 .exceptionallyCompose(thrown ->
                         Failure.unwrap(thrown) instanceof FlotillaException.LookupFailed && !reads.isLocal(group)
                                 ? propose(group, batch)
@@ -141,7 +141,10 @@ public final class KeyWrites {
                 + batch.maxResultBytes() + " bytes; get fewer keys at a time");
     }
 
-    /** The results of a group's operations after a failure. Only its result tells whether a group has refused a batch with gets. */
+    /**
+     * Returns the results of a group's operations after a failure. If the result of a batch with gets is lost, its
+     * outcome is unknown, because the group may have refused it as too large.
+     */
     static List<OpResult> failed(long group, KvBatch batch, Throwable thrown) {
         Throwable cause = Failure.unwrap(thrown);
         if (cause instanceof FlotillaException.ResultUnavailable

@@ -124,7 +124,7 @@ public final class LocalNode {
         }
     }
 
-    /** Returns what an operator should change on this node. */
+    /** Returns this node's warnings, each with its remedy. */
     public List<ClusterStatus.Problem> warnings() {
         List<ClusterStatus.Problem> warnings = new ArrayList<>();
         BiConsumer<String, String> warn = (message, remedy) ->

@@ -21,7 +21,7 @@ final class MergedScan {
     private final BiFunction<Long, KvQuery.Scan, CompletableFuture<KvPage>> reader;
     private final CompletableFuture<KvPage> result = new CompletableFuture<>();
     private final TreeMap<byte[], KvPage.Item> items = new TreeMap<>(Arrays::compareUnsigned);
-    /** Every key below this that the groups read so far have is in {@link #items}. */
+    /** Exclusive upper bound: {@link #items} has all smaller keys of the groups that were read so far. */
     private byte[] before;
 
     private boolean more;

@@ -15,24 +15,24 @@ import org.jspecify.annotations.Nullable;
 
 /** The requests that nodes send each other over the Raft connections. */
 final class NodeCalls {
-    /** Answer: a {@link NodeReport} as JSON. */
+    /** Response: a {@link NodeReport} as JSON. */
     static final String REPORT = "kv.report";
     /** Makes the node bootstrap the metadata group. */
     static final String BOOTSTRAP = "kv.bootstrap";
     /** Makes the node read the configuration. */
     static final String REFRESH = "kv.refresh";
-    /** Request: one byte, 1 to undo. Answer: the groups that it still leads, as JSON. */
+    /** Request: one byte, 1 to undo. Response: the groups that it still leads, as JSON. */
     static final String DRAIN = "kv.drain";
-    /** Request: the group. Answer: a view as JSON. */
+    /** Request: the group. Response: a view as JSON. */
     static final String OPEN_BACKUP = "kv.backup.open";
-    /** Request: the id of the view, then the last key read. Answer: a page. */
+    /** Request: the id of the view, then the last key read. Response: a page. */
     static final String READ_BACKUP = "kv.backup.read";
 
     static final Duration TIMEOUT = Duration.ofSeconds(5);
     /** For status requests, which report a slow node as down. */
     static final Duration POLL_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Long enough to learn that a node runs an earlier release. */
+    /** Long enough to learn that a node runs release 0.2 or earlier. */
     private static final Duration DOWN_TIMEOUT = Duration.ofMillis(300);
 
     private NodeCalls() {}

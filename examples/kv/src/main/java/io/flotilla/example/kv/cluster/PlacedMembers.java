@@ -19,7 +19,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Adds and removes nodes of a cluster that has a configuration, by changing that. Repeating a request polls it. Thread safe. */
+/**
+ * Adds and removes nodes by editing the cluster's placement configuration. Repeating a request polls it. Thread safe.
+ */
 public final class PlacedMembers {
     private static final int ATTEMPTS = 5;
 
@@ -130,7 +132,7 @@ public final class PlacedMembers {
         });
     }
 
-    /** Keeps the nodes that are leaving. */
+    /** Cancels the removal of all nodes that are leaving. */
     public CompletableFuture<MemberChange> cancel() {
         return retried(ATTEMPTS, current -> {
             Map<String, PlacementConfig.Host> hosts = new TreeMap<>(current.hosts());

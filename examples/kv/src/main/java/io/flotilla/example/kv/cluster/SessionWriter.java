@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Proposes commands through one session per group, so that they are retried across a leader change and applied once.
- * A group has sessions only when all its members run this release. That also guards {@link KvBatch}, which earlier
- * releases cannot apply. Thread safe.
+ * Proposes commands through one session per group, so that they are retried across a leader change and applied once. A
+ * group has sessions only when all its members run release 0.3 or later. That also guards {@link KvBatch}, which
+ * earlier releases cannot apply. Thread safe.
  */
 public final class SessionWriter {
     /** How long plain writes go without a session after a group has refused one. */
@@ -66,7 +66,7 @@ public final class SessionWriter {
             if (cause instanceof FlotillaException.Unsupported) {
                 return CompletableFuture.completedFuture(Optional.empty());
             }
-            // An attempt that an earlier request began also ends earlier.
+            // A shared attempt has the deadline of the earlier request that started it, so this request retries.
             return opening.sinceNs - startNs < 0
                     ? session(group, startNs, 0)
                     : CompletableFuture.failedFuture(new FlotillaException.Unavailable(

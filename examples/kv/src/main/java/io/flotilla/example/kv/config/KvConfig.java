@@ -45,24 +45,24 @@ public record KvConfig(
         boolean insecure,
         ClusterSettings cluster,
         ClientSettings clients) {
-    /** In place of a port: nothing is served. */
+    /** The port number that disables a server. */
     public static final int NO_PORT = -1;
 
-    /** Name of a deployment that is learnt from the member that is asked to join. */
+    /** The cluster name is not set, and is fetched from the {@code --join} target. */
     public static final String ANY_DEPLOYMENT = "";
 
-    /** Number of groups that is learnt in the same way. */
+    /** The number of groups is not set, and is fetched from the {@code --join} target. */
     public static final int ANY_GROUPS = 0;
 
-    /** PEM files: the authority, this host's certificate, its key. */
+    /** PEM files: the CA certificate, and this host's certificate and key. */
     public record Tls(Path ca, Path certificate, Path key) {}
 
-    /** True while the node knows of its deployment only whom to ask. */
+    /** Whether this node joins a cluster and has not fetched its name, members and group count yet. */
     public boolean isStranger() {
         return join != null && !isFounder && members.size() == 1;
     }
 
-    /** The same with what a member has told. */
+    /** Returns these settings with the name, members and group count of the cluster to join. */
     public KvConfig introduced(String name, SortedMap<String, HostPort> hosts, int groupCount) {
         return with(name, hosts, groupCount, isFounder);
     }
@@ -104,7 +104,9 @@ public record KvConfig(
         return dataDir.resolve("kv");
     }
 
-    /** What this node's store belongs to: it is recorded there, and another node or another number of groups is refused. */
+    /**
+     * Returns the identity that the store records. A store refuses to open for another cluster, node or group count.
+     */
     public String identity() {
         return "deployment=" + deployment + " host=" + hostId + " groups=" + groups;
     }

@@ -11,7 +11,6 @@ public final class KvConfigException extends Exception {
         this.problems = List.copyOf(problems);
     }
 
-    /** One sentence each. */
     public List<String> problems() {
         return problems;
     }

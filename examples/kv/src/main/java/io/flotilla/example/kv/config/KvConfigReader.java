@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses and validates a {@link KvConfig}, reporting all problems at once. */
 public final class KvConfigReader {
-    /** What a node can be told, for people. */
+    /** The text of {@code --help}. */
     public static final String USAGE = """
             usage: flotilla-kv [FILE.properties] [--name=value ...]   run a node
                    flotilla-kv help                                   list the commands for clients and operators
@@ -86,7 +86,7 @@ public final class KvConfigReader {
             "auth.token",
             "request.timeout"));
 
-    /** What a node takes from its record even if it is given all its settings at every start. */
+    /** The recorded settings that apply even if every start passes all flags. */
     private static final Set<String> IDENTITY = Set.of("host.id", "deployment", "groups", "members", NodeRecord.OTHERS);
 
     private static final String NAME = "[A-Za-z0-9._-]{1,255}";
@@ -99,7 +99,7 @@ public final class KvConfigReader {
     private final Settings settings;
     private final @Nullable Path dataDir;
     private boolean hasJoined;
-    /** Members are those of the record: of them this host may say itself where it is now. */
+    /** Whether the members come from the record. The host may then override its own address. */
     private boolean isRecorded;
 
     private KvConfigReader(List<String> arguments, Map<String, String> environment) {
@@ -150,7 +150,7 @@ public final class KvConfigReader {
 
     /** Refuses {@code join} on a directory that bootstrapped a cluster, and {@code members} on one that joined. */
     private void checkOrigin(Path dataDir, Map<String, String> recorded) {
-        // The first release kept no record, and its nodes were all initial members.
+        // Release 0.1 kept no record, and its nodes were all initial members.
         boolean bootstrapped =
                 recorded.containsKey("members") || (recorded.isEmpty() && Files.isDirectory(dataDir.resolve("kv")));
         if (bootstrapped && settings.get("join") != null) {
@@ -163,7 +163,11 @@ public final class KvConfigReader {
         }
     }
 
-    /** @throws KvConfigException with everything that is wrong */
+    /**
+     * Parses the arguments.
+     *
+     * @throws KvConfigException with all problems found
+     */
     public static KvConfig read(List<String> arguments) throws KvConfigException {
         return read(arguments, Map.of());
     }
@@ -287,7 +291,7 @@ public final class KvConfigReader {
         return List.copyOf(names);
     }
 
-    /** The hosts that are known, as text. */
+    /** Returns the unparsed list of known hosts. */
     private String hosts() {
         String others = settings.get(NodeRecord.OTHERS);
         if (others != null) {
@@ -300,10 +304,10 @@ public final class KvConfigReader {
         return settings.get("members") == null ? "" : settings.require("members");
     }
 
-    /** The address of a host that is no founder, which becomes one of the members. */
+    /** Returns the address of a joining host, and adds it to {@code members}. */
     private @Nullable HostPort ownAddress(String hostId, SortedMap<String, HostPort> members) {
         if (settings.get("join") == null && settings.get(NodeRecord.OTHERS) == null) {
-            return null; // it is said already what is missing
+            return null; // the missing setting is already reported
         }
         String text = settings.require("host.address");
         HostPort address = text.isEmpty() ? null : address("host.address", text);
@@ -358,7 +362,7 @@ public final class KvConfigReader {
         if (address != null && member != null) {
             boolean same = address.equals(member) || (address.isWildcard() && address.port() == member.port());
             if (!same && isRecorded && !address.isWildcard()) {
-                members.put(hostId, address); // it has moved
+                members.put(hostId, address); // the host has a new address
             } else if (!same) {
                 problems.add("host.address " + address + " contradicts members, where " + hostId + " is at " + member);
             }
@@ -411,7 +415,7 @@ public final class KvConfigReader {
 
     private @Nullable Path path(String name, String value) {
         if (value.isEmpty()) {
-            return null; // said to be missing already
+            return null; // already reported as missing
         }
         try {
             return Path.of(value);

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * files are not stored, because files move and keys are rotated.
  */
 public final class NodeRecord {
-    /** In place of {@code members} where the host is no founder: the other hosts. */
+    /** The other hosts. A host that joined records this instead of {@code members}. */
     static final String OTHERS = "others";
 
     /** Recorded if the node used TLS. It is not a setting. */
@@ -44,7 +44,7 @@ public final class NodeRecord {
 
     private NodeRecord() {}
 
-    /** What was recorded, by the names of the settings; empty if nothing was. @throws IOException if it cannot be read */
+    /** Returns the recorded settings by name; empty if there is no record. */
     public static Map<String, String> read(Path dataDir) throws IOException {
         Properties properties = load(dataDir.resolve(FILE));
         Map<String, String> settings = new TreeMap<>();
@@ -65,9 +65,9 @@ public final class NodeRecord {
     }
 
     /**
-     * Replaces the record, durably. One that says the same stays: a node has to start on a full disk too.
+     * Replaces the record durably. An unchanged record is not rewritten, so that a node can start on a full disk.
      *
-     * @param join whom to ask at the next start; null once the host was taken in
+     * @param join the member to send the join request to at the next start; null once the request was accepted
      */
     public static void write(KvConfig config, @Nullable HostPort join) throws IOException {
         Properties settings = new Properties();
@@ -136,13 +136,13 @@ public final class NodeRecord {
         }
     }
 
-    /** Makes a file hold these properties, atomically and durably. */
+    /** Writes the properties to a file atomically and durably. */
     static void store(Path file, Properties settings, String comment) throws IOException {
         if (!settings.equals(load(file))) {
             replace(file, settings, comment);
         }
         try (FileChannel directory = FileChannel.open(requireNonNull(file.getParent()), StandardOpenOption.READ)) {
-            directory.force(true); // also what a killed process has renamed
+            directory.force(true); // also persists a rename by a process that was killed
         }
     }
 

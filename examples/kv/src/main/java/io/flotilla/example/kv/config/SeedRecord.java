@@ -8,7 +8,7 @@ import java.util.Properties;
 import java.util.TreeMap;
 
 /**
- * A seed's durable part in a bootstrap.
+ * A seed's persisted bootstrap decision.
  *
  * @param token a random id of this data directory; empty if it was not created with {@code bootstrap.expect}
  * @param initial the tokens of the initial members by host id; empty unless this seed is one of them

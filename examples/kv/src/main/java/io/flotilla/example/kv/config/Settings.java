@@ -28,7 +28,7 @@ public final class Settings {
      * Reads the arguments: at most one properties file and any flags. A flag without a value means {@code true}.
      *
      * @param known the names that are allowed
-     * @param problems where to add what is wrong
+     * @param problems receives the validation errors
      */
     public Settings(List<String> arguments, Set<String> known, List<String> problems) {
         this.known = known;
@@ -83,7 +83,7 @@ public final class Settings {
         return argument.startsWith("--") && argument.indexOf('=') < 0 && !known.contains(argument.substring(2));
     }
 
-    /** A duration, or {@code otherwise} if it is not given or wrong. */
+    /** Returns a duration, or {@code otherwise} if it is missing or invalid. */
     Duration duration(String name, Duration otherwise) {
         String value = get(name);
         try {
@@ -94,18 +94,18 @@ public final class Settings {
         }
     }
 
-    /** Takes what is not given from {@code recorded}. */
+    /** Fills in missing settings from {@code recorded}. */
     void addMissing(Map<String, String> recorded) {
         recorded.forEach(values::putIfAbsent);
     }
 
-    /** The value of a setting, null if it is not given or empty. */
+    /** Returns a setting; null if it is missing or empty. */
     public @Nullable String get(String name) {
         String value = values.get(name);
         return value == null || value.isEmpty() ? null : value;
     }
 
-    /** The value of a setting that must be given; empty, and a problem, if it is not. */
+    /** Returns a required setting. If it is missing, reports a problem and returns an empty string. */
     public String require(String name) {
         String value = get(name);
         if (value == null) {
@@ -115,7 +115,7 @@ public final class Settings {
         return value;
     }
 
-    /** A whole number within {@code [low, high]}, or {@code otherwise} if it is not given or wrong. */
+    /** Returns an integer within {@code [low, high]}, or {@code otherwise} if it is missing or invalid. */
     int number(String name, int low, int high, int otherwise) {
         String value = get(name);
         if (value == null) {
@@ -131,7 +131,7 @@ public final class Settings {
         return otherwise;
     }
 
-    /** True or false; false if it is not given or wrong. */
+    /** Returns a boolean; false if it is missing or invalid. */
     public boolean flag(String name) {
         String value = get(name);
         if (value != null && !value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
@@ -140,7 +140,7 @@ public final class Settings {
         return "true".equalsIgnoreCase(value);
     }
 
-    /** False if there is a file that could not be read: then nothing can be said of what is missing. */
+    /** False if the properties file could not be read. Missing settings are not reported then. */
     boolean isRead() {
         return isRead;
     }
@@ -163,7 +163,7 @@ public final class Settings {
         return e.getMessage() == null ? e.toString() : e.getMessage();
     }
 
-    /** Takes each setting as it is read, for {@link Properties} would keep the last of several in silence. */
+    /** Reports duplicate keys, of which {@link Properties} would silently keep the last. */
     private final class Collected extends Properties {
         private static final long serialVersionUID = 1;
 
@@ -184,7 +184,7 @@ public final class Settings {
         }
     }
 
-    /** Without what people put around a value: spaces, those that do not break too, and quotes. */
+    /** Strips surrounding quotes and spaces, including non-breaking ones. */
     private static String plain(String value) {
         String text = value.replace('\u00a0', ' ').strip();
         int last = text.length() - 1;

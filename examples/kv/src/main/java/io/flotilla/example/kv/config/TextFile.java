@@ -16,7 +16,11 @@ public final class TextFile {
 
     private TextFile() {}
 
-    /** The text, without a byte-order mark. @throws IOException if it cannot be read; of text in another encoding it says where it stops being UTF-8 */
+    /**
+     * Returns the text without a byte-order mark.
+     *
+     * @throws IOException if the file cannot be read or decoded; a decoding error names the line
+     */
     public static String read(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         Charset charset = charset(bytes);
@@ -41,7 +45,10 @@ public final class TextFile {
                 : text.toString();
     }
 
-    /** Settings begin with a mark or a letter, and in UTF-16 one of its two bytes is 0. */
+    /**
+     * Detects the encoding. A file starts with a byte-order mark or an ASCII character, which has a zero byte in
+     * UTF-16.
+     */
     private static Charset charset(byte[] bytes) {
         if (bytes.length < 2) {
             return StandardCharsets.UTF_8;

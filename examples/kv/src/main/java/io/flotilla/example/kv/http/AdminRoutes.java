@@ -117,7 +117,7 @@ final class AdminRoutes {
                 });
     }
 
-    /** A move in the answer to a new configuration. */
+    /** A move in the response to a new configuration. */
     record PlannedMove(long group, String reason, List<String> from, List<String> to) {}
 
     private CompletableFuture<Answer> drain(Request request) throws BadRequestException {

@@ -10,25 +10,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One answer. Except for raw values it is an envelope: {@code {"code":0,"msg":"","result":…}}, or, for an error, {@code
- * {"code":…,"msg":"…","outcome":"not_applied"}} with the HTTP status as code.
+ * An HTTP response. Except for raw values, the body is an envelope: {@code {"code":0,"msg":"","result":…}}, or for an
+ * error {@code {"code":…,"msg":"…","outcome":"not_applied"}} with the HTTP status as code.
  *
- * @param status HTTP status
- * @param contentType of the body
- * @param body its bytes
- * @param retryAfterSeconds when to try again; 0 for no advice
+ * @param retryAfterSeconds the Retry-After header; 0 to omit it
  * @param headers further headers, each preceded by CRLF
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+@SuppressWarnings("ArrayRecordComponent") // never compared
 record Answer(int status, String contentType, byte[] body, int retryAfterSeconds, String headers) {
     static final String JSON = "application/json; charset=utf-8";
     private static final String BYTES = "application/octet-stream";
     private static final int RETRY_AFTER_SECONDS = 1;
 
-    /** A write has succeeded. */
+    /** The response to a successful write. */
     static final Answer DONE = ok("OK");
 
-    /** There are no bytes to answer with. */
+    /** The response to a raw read of an absent key. */
     static final Answer ABSENT = error(404, "key not found", Outcome.NOT_APPLIED);
 
     /** Success, with {@code result} as JSON. */
@@ -36,12 +33,12 @@ record Answer(int status, String contentType, byte[] body, int retryAfterSeconds
         return success(200, result, "");
     }
 
-    /** Success, with a word to people. */
+    /** Success, with a message for the user. */
     static Answer ok(@Nullable Object result, String message) {
         return success(200, result, message);
     }
 
-    /** It has begun and is not done. */
+    /** 202: the operation has started but not finished. */
     static Answer accepted(Object result, String message) {
         return success(202, result, message);
     }
@@ -54,7 +51,7 @@ record Answer(int status, String contentType, byte[] body, int retryAfterSeconds
         return new Answer(status, JSON, Json.write(envelope).getBytes(UTF_8), 0, "");
     }
 
-    /** Success, with bytes alone. */
+    /** Success, with a binary body. */
     static Answer raw(byte[] bytes) {
         return content(BYTES, bytes).with("x-content-type-options", "nosniff");
     }
@@ -69,12 +66,12 @@ record Answer(int status, String contentType, byte[] body, int retryAfterSeconds
         return new Answer(status, JSON, Json.write(envelope).getBytes(UTF_8), retryAfter, "");
     }
 
-    /** The same, naming the methods that are allowed, if any are given. */
+    /** Adds an Allow header, unless {@code methods} is empty. */
     Answer allowing(String methods) {
         return methods.isEmpty() ? this : with("allow", methods);
     }
 
-    /** The same with another header. The value must not come from a client. */
+    /** Adds a header. The value must not come from a client. */
     Answer with(String name, String value) {
         return new Answer(status, contentType, body, retryAfterSeconds, headers + "\r\n" + name + ": " + value);
     }
@@ -88,7 +85,7 @@ record Answer(int status, String contentType, byte[] body, int retryAfterSeconds
         return new Answer(200, type, body, 0, "");
     }
 
-    /** An envelope with other fields than usual. */
+    /** A JSON response with a custom envelope. */
     static Answer json(int status, Object envelope) {
         return new Answer(status, JSON, Json.bytes(envelope), 0, "");
     }

@@ -12,15 +12,15 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/** Answers as bytes of HTTP/1.1 (RFC 9112 §2.1): status line, headers, body. */
+/** Encodes HTTP/1.1 responses (RFC 9112 §2.1): status line, headers and body. */
 final class AnswerCodec {
     private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(US_ASCII);
 
-    /** What becomes of the connection, as a header says it. */
+    /** The Connection header of a response. */
     enum Connection {
-        /** It goes on, as is usual. */
+        /** No header: HTTP/1.1 keeps the connection open by default. */
         STAYS(""),
-        /** It goes on for a client of HTTP/1.0 that asked for it, and waits to be told so. */
+        /** An HTTP/1.0 client that asked for keep-alive needs this confirmation. */
         KEPT("\r\nconnection: keep-alive"),
         ENDS("\r\nconnection: close");
 
@@ -31,12 +31,7 @@ final class AnswerCodec {
         }
     }
 
-    /**
-     * What is the same for a second.
-     *
-     * @param date as a header (RFC 9110 §6.6.1)
-     *
-     */
+    /** The Date header (RFC 9110 §6.6.1), cached for one second. */
     private record Second(long number, String date) {
         static Second of(long number) {
             String date = "\r\ndate: " + DATE.format(Instant.ofEpochSecond(number));
@@ -52,11 +47,7 @@ final class AnswerCodec {
 
     private AnswerCodec() {}
 
-    /**
-     * The bytes to write.
-     *
-     * @param isHead the request was a HEAD, whose answer has the length of the body and not the body
-     */
+    /** @param isHead whether the request was HEAD, whose response has a Content-Length but no body */
     static ByteBuf encode(Answer answer, Connection connection, boolean isHead) {
         long second = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
         Second at = now;
@@ -67,7 +58,7 @@ final class AnswerCodec {
         return Unpooled.wrappedBuffer(bytes(answer, connection, isHead, at.date));
     }
 
-    /** Tells a client that its body is welcome. */
+    /** Returns the interim response 100 Continue. */
     static ByteBuf goOn() {
         return Unpooled.wrappedBuffer(CONTINUE);
     }

@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.http;
 
-/** The request breaks a rule that its sender can keep; the message says which. */
+/** An invalid request. The message tells the client which rule it broke. */
 final class BadRequestException extends Exception {
     private final int status;
     private final String allowedMethods;
@@ -19,18 +19,17 @@ final class BadRequestException extends Exception {
         this.allowedMethods = allowedMethods;
     }
 
-    /** A method that a path does not know; {@code allowed} are those that it does, separated by commas. */
+    /** A 405 error. {@code allowed} lists the path's methods, separated by commas. */
     static BadRequestException wrongMethod(String method, String path, String allowed) {
         return new BadRequestException(
                 405, method + " is not allowed on " + path + "; allowed methods: " + allowed, allowed);
     }
 
-    /** The HTTP status to answer with. */
     int status() {
         return status;
     }
 
-    /** What the answer's {@code allow} header says; empty for none. */
+    /** Returns the value of the Allow header; empty for none. */
     String allowedMethods() {
         return allowedMethods;
     }

@@ -94,7 +94,7 @@ final class BatchJson {
                 : Answer.json(207, new Partial(207, failures.size() + " of " + ops.size() + " operations failed", all));
     }
 
-    /** The usual answer has only numbers, and is written without a tree. */
+    /** Fast path for a response with only revisions, which needs no JSON tree. */
     private static Answer revisions(List<OpResult> results) {
         StringBuilder json = new StringBuilder("{\"code\":0,\"msg\":\"\",\"result\":[");
         for (int i = 0; i < results.size(); i++) {

@@ -4,11 +4,11 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.Failure;
 
-/** Which HTTP status a failure is, and what it says about the request. */
+/** Maps failures to HTTP error responses. */
 final class Failures {
     private Failures() {}
 
-    /** The answer to a failed read, which never has an effect. */
+    /** The response to a failed read, which never has an effect. */
     static Answer ofRead(Throwable failure) {
         if (failure instanceof BadRequestException bad) {
             return Answer.error(bad.status(), String.valueOf(bad.getMessage()), Outcome.NOT_APPLIED)
@@ -17,7 +17,10 @@ final class Failures {
         return answer(Failure.ofRead(failure));
     }
 
-    /** The answer to a failed write. One that was applied, though its result is lost, has succeeded: its result says nothing. */
+    /**
+     * The response to a failed write. A write that was applied counts as a success even if its result is lost, because
+     * the response does not need the result.
+     */
     static Answer ofWrite(Throwable failure) {
         return answer(Failure.ofWrite(failure));
     }

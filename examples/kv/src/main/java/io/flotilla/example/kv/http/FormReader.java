@@ -10,8 +10,8 @@ import java.util.Arrays;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Reads a form ({@code application/x-www-form-urlencoded}) pair by pair, each byte once: eight at a time where nothing is encoded, which is
- * most of a large value as a rule.
+ * Parses an {@code application/x-www-form-urlencoded} form pair by pair. It scans unencoded runs, which usually make
+ * up most of a large value, eight bytes at a time.
  */
 final class FormReader {
     private static final byte[] NOTHING = new byte[0];
@@ -51,12 +51,12 @@ final class FormReader {
         return true;
     }
 
-    /** The name of the pair, decoded. */
+    /** Returns the decoded name of the current pair. */
     String name() {
         return name;
     }
 
-    /** The value of the pair: exactly the bytes that were encoded. */
+    /** Returns the decoded bytes of the current value. */
     byte[] value() {
         return value;
     }
@@ -104,7 +104,7 @@ final class FormReader {
         return i;
     }
 
-    /** Where the bytes end that stand for themselves: at {@code end}, an ampersand, a percent sign, a plus, or the end of the form. */
+    /** Returns the position of the next {@code end}, ampersand, percent sign or plus; or the length of the form. */
     private int plainEnd(int from, char end) {
         int i = from;
         long ends = ONES * end;
@@ -122,7 +122,7 @@ final class FormReader {
         return i;
     }
 
-    /** Not 0 if, and only if, a byte of {@code word} is 0. */
+    /** Returns nonzero exactly if {@code word} has a zero byte. */
     private static long zeros(long word) {
         return (word - ONES) & ~word & HIGH_BITS;
     }

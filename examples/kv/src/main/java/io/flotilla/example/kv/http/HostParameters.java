@@ -6,11 +6,11 @@ import io.flotilla.example.kv.api.HostPort;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which host a request is about.
+ * The parameters that identify a host in a membership request.
  *
- * @param address where the others reach it, as {@code host:port}; null if it is not given
- * @param id its name; null if it is not given
- * @param store incarnation of its log store; 0 if it is not given
+ * @param address its Raft address, as {@code host:port}; null if omitted
+ * @param id its id; null if omitted
+ * @param store the incarnation of its log store; 0 if omitted
  */
 record HostParameters(@Nullable String address, @Nullable String id, long store) {
     static HostParameters of(Parameters parameters) throws BadRequestException {

@@ -20,20 +20,20 @@ import io.netty.handler.codec.http.TooLongHttpLineException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client: gathers a request, has it answered and writes the answer. Whatever cannot be understood is answered in words, and the
- * connection ends. Owned by the connection's event loop.
+ * One HTTP connection: assembles each request, passes it to the router and writes the response. A malformed request
+ * gets an error response and closes the connection. Owned by the connection's event loop.
  */
 final class HttpConnection extends Conversation {
     private final Router router;
     private final HttpLimits limits;
     private final DirectMemory.Share memory;
 
-    /** The request whose body is gathered; null between requests. */
+    /** The request whose body is being received; null between requests. */
     private @Nullable HttpRequest head;
 
     private @Nullable ByteBuf body;
 
-    /** @param memory that of all bodies of the server */
+    /** @param memory the budget for all request bodies of the server */
     HttpConnection(Router router, HttpLimits limits, DirectMemory.Share memory, SenderWatch watch) {
         super(watch);
         this.memory = memory;
@@ -59,7 +59,7 @@ final class HttpConnection extends Conversation {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // a write that fails ends the connection
+    @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
     private void begin(ChannelHandlerContext ctx, HttpRequest request) {
         head = request;
         int hosts = request.headers().getAll(HttpHeaderNames.HOST).size();
@@ -94,7 +94,7 @@ final class HttpConnection extends Conversation {
                 gathered = ctx.alloc().buffer(bytes.readableBytes(), limits.bodyBytes());
                 body = gathered;
             }
-            gathered.writeBytes(bytes); // copied: a body of chunks of a byte each would keep a buffer for each
+            gathered.writeBytes(bytes); // copied, or a body of one-byte chunks would retain a buffer per byte
         }
         if (content instanceof LastHttpContent) {
             serve(ctx, takeBody());

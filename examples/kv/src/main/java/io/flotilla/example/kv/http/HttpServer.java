@@ -70,11 +70,11 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * Listens. Blocks until the address is bound.
+     * Listens on new event loops. Blocks until the address is bound.
      *
-     * @param address where; port 0 for any
-     * @param threads event loops, at least 1
-     * @throws IOException if the address cannot be bound; the message names it
+     * @param address port 0 selects a free port
+     * @param threads number of event loops, at least 1
+     * @throws IOException if the address cannot be bound
      */
     public static HttpServer start(InetSocketAddress address, int threads, HttpLimits limits, KvService service)
             throws IOException {
@@ -82,9 +82,9 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * The same on event loops that outlive the server. Nothing here blocks them.
+     * Listens on shared event loops, which outlive the server.
      *
-     * @param server has its loops and its kind of channel, and nothing else
+     * @param server a bootstrap with only its event loops and channel type set
      */
     public static HttpServer start(
             InetSocketAddress address, ServerBootstrap server, HttpLimits limits, KvService service)
@@ -92,12 +92,12 @@ public final class HttpServer implements AutoCloseable {
         return start(address, Listener.shared(() -> server), limits, PortSecurity.NONE, service);
     }
 
-    /** The port that is really listened on. */
+    /** Returns the bound port. */
     public int port() {
         return listener.port();
     }
 
-    /** Stops listening and closes every connection. Blocks, bounded in time. */
+    /** Stops listening and closes every connection. Blocks for a bounded time. */
     @Override
     public void close() {
         listener.close();

@@ -87,7 +87,7 @@ final class NodeRoutes {
         return Answer.error(503, warnings.isEmpty() ? reason : reason + "\n" + warnings, Outcome.NOT_APPLIED);
     }
 
-    /** The fields that mraft has, under its names, and more. */
+    /** Returns the body of {@code /raft/info}: mraft's fields under their original names, and further ones. */
     private List<Map<String, Object>> info() {
         Map<String, String> addresses = service.addresses();
         List<Map<String, Object>> groups = new ArrayList<>();

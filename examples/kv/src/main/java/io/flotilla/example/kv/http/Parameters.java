@@ -10,20 +10,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters of a request, from its query and its form body ({@code application/x-www-form-urlencoded}). Values are bytes, exactly
- * those that were percent-encoded: they need not be text. A name that is given twice is refused, for it is not clear which one is meant.
+ * The parameters of a request, from its query and its form body. Values are the decoded bytes, and need not be text. A
+ * duplicate name is refused as ambiguous.
  */
 final class Parameters {
     private final Map<String, byte[]> values = new HashMap<>();
 
-    /** Takes what stands after the {@code ?} of a request line. */
+    /** Adds the parameters of a query string. */
     void addQuery(String query) throws BadRequestException {
         if (!query.isEmpty()) {
             addForm(query.getBytes(ISO_8859_1));
         }
     }
 
-    /** Takes a body. */
+    /** Adds the parameters of a form body. */
     void addForm(byte[] form) throws BadRequestException {
         FormReader reader = new FormReader(form);
         while (reader.next()) {
@@ -34,7 +34,10 @@ final class Parameters {
         }
     }
 
-    /** Refuses parameters of other names: one that is misspelt, or the rest of a value that was not encoded, would do something else than was meant. */
+    /**
+     * Refuses unknown parameters. Ignoring a misspelled name, or the rest of an unencoded value, would change the
+     * meaning of the request.
+     */
     Parameters only(String... known) throws BadRequestException {
         List<String> names = List.of(known);
         for (String name : values.keySet()) {
@@ -46,12 +49,11 @@ final class Parameters {
         return this;
     }
 
-    /** The value of a parameter, null if it is not given. */
+    /** Returns a value; null if it is missing. */
     byte @Nullable [] get(String name) {
         return values.get(name);
     }
 
-    /** The value of a parameter that must be given. */
     byte[] require(String name) throws BadRequestException {
         byte[] value = values.get(name);
         if (value == null) {
@@ -60,7 +62,7 @@ final class Parameters {
         return value;
     }
 
-    /** True for {@code true}, false for {@code false}, an empty value, or when it is not given. */
+    /** Parses {@code true} or {@code false}. A missing or empty value is false. */
     boolean isTrue(String name) throws BadRequestException {
         byte[] value = values.get(name);
         String text = value == null ? "false" : new String(value, UTF_8);
@@ -77,7 +79,6 @@ final class Parameters {
         return values.isEmpty();
     }
 
-    /** The value of a parameter; empty if it is not given. */
     byte[] orEmpty(String name) {
         return values.getOrDefault(name, new byte[0]);
     }

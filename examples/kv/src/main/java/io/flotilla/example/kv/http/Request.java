@@ -5,17 +5,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * One whole request.
+ * A complete HTTP request.
  *
- * @param method as sent, such as GET
  * @param path without the query, not decoded
- * @param query what stands after the question mark, not decoded; empty when there is none
- * @param contentType of the body, without its parameters, in lower case; empty when not said
- * @param body the bytes of the body; empty when there is none
- * @param sender who sent it
+ * @param query not decoded; empty if there is none
+ * @param contentType in lower case and without parameters; empty if there is none
  * @param auditDetails further fields of the audit line, which a handler may add from any thread
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+@SuppressWarnings("ArrayRecordComponent") // never compared
 record Request(
         String method,
         String path,
@@ -27,7 +24,7 @@ record Request(
     private static final String FORM = "application/x-www-form-urlencoded";
     private static final String ORIGIN = "http://";
 
-    /** Makes a request from what Netty read. */
+    /** Creates a request from an unrestricted client. */
     static Request of(String method, String uri, String contentTypeHeader, byte[] body) {
         return of(method, uri, contentTypeHeader, body, new Sender(Caller.UNRESTRICTED, null, false, null));
     }
@@ -49,7 +46,7 @@ record Request(
                 new ConcurrentHashMap<>());
     }
 
-    /** Clients that believe to speak to a proxy send the whole URL (RFC 9112 §3.2.2). */
+    /** A client that expects a proxy sends an absolute URL (RFC 9112 §3.2.2). */
     private static String withoutOrigin(String uri) {
         if (!uri.regionMatches(true, 0, ORIGIN, 0, ORIGIN.length())) {
             return uri;

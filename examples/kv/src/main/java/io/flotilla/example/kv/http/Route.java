@@ -5,17 +5,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * What one method does on one path. A GET route also serves HEAD.
+ * The handler of one method on one path. A GET route also serves HEAD.
  *
- * @param role the least that a caller needs
+ * @param role the minimum role of the caller
  */
 record Route(String method, String path, Role role, Handler handler) {
-    /** Starts a request. What it throws means that nothing was started. */
+    /** Starts a request. If it throws, the request had no effect. */
     interface Handler {
         CompletableFuture<Answer> answer(Request request) throws BadRequestException;
     }
 
-    /** A GET route that answers at once. */
+    /** A GET route that responds synchronously. */
     static Route immediate(String path, Role role, Supplier<Answer> answer) {
         return new Route("GET", path, role, request -> CompletableFuture.completedFuture(answer.get()));
     }

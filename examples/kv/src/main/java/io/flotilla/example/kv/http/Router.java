@@ -33,7 +33,7 @@ final class Router {
     /** When a request without valid credentials was last audited. */
     private final AtomicLong anonymousNs = new AtomicLong(System.nanoTime() - ANONYMOUS_INTERVAL_NS);
 
-    /** Answers paths that have no route. */
+    /** Handles paths that have no route. */
     private final Route.Handler fallback;
 
     Router(KvService service) {
@@ -65,7 +65,7 @@ final class Router {
         return security.access();
     }
 
-    /** Answers a request; never throws, and the future never fails. */
+    /** Handles a request. Never throws, and the future never fails. */
     CompletableFuture<Answer> answer(Request request) {
         try {
             List<Route> routes = byPath.get(request.path());
@@ -92,7 +92,7 @@ final class Router {
             authorize(request, route.role());
             return route.handler().answer(request).exceptionally(route.isRead() ? Failures::ofRead : Failures::ofWrite);
         } catch (BadRequestException | RuntimeException e) {
-            Answer refusal = Failures.ofRead(e); // nothing was begun
+            Answer refusal = Failures.ofRead(e); // the request had no effect
             return CompletableFuture.completedFuture(
                     refusal.status() == 401 ? refusal.with("www-authenticate", "Bearer") : refusal);
         }

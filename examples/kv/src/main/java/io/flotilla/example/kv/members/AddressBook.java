@@ -9,23 +9,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where each host is reached: as the engine has learned it, and before that as this node was told. Hosts that leave stay in it, so that they can be told.
- * Thread safe.
+ * Maps host ids to Raft addresses. An address that the engine has learned overrides a configured one. Removed hosts
+ * stay listed, so that they can be notified. Thread safe.
  */
 public final class AddressBook {
     private final NodeHost host;
-    /** By the settings, or by whoever asked for a change. */
+    /** Addresses from the settings and from join requests. */
     private SortedMap<String, String> told;
 
     private final Map<String, String> leaving = new TreeMap<>();
 
-    /** @param addresses what {@code host} was opened with, hostId to {@code host:port} */
+    /** @param addresses the addresses that {@code host} was opened with, by host id */
     public AddressBook(NodeHost host, Map<String, String> addresses) {
         this.host = host;
         this.told = new TreeMap<>(addresses);
     }
 
-    /** Every address that is known, by hostId. */
+    /** Returns all known addresses by host id. */
     public synchronized SortedMap<String, String> addresses() {
         SortedMap<String, String> all = new TreeMap<>(leaving);
         all.putAll(told);
@@ -33,7 +33,9 @@ public final class AddressBook {
         return all;
     }
 
-    /** Who is at {@code address}; of several that were there one that is connected; null if nobody is known there. */
+    /**
+     * Returns the id of the host at {@code address}, or null. If several hosts have used it, prefers a connected one.
+     */
     public @Nullable String hostAt(String address) {
         Map<String, Transport.ConnectionInfo> connections = host.info().connections();
         String found = null;
@@ -47,9 +49,10 @@ public final class AddressBook {
     }
 
     /**
-     * Notes where a host is. Another one that was there is forgotten.
+     * Sets a host's address, and drops any other host that had it.
      *
-     * @throws FlotillaException.InvalidRequest if the host may not be reached there, such as in plaintext beyond loopback; the book stays
+     * @throws FlotillaException.InvalidRequest if the address is not allowed, such as a non-loopback one without TLS;
+     *     nothing is changed then
      */
     public synchronized void put(String hostId, String address) {
         if (address.equals(addresses().get(hostId))) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * repeating the request polls it. Thread safe.
  */
 public final class MemberChanges {
-    /** How long a request waits for the change that it asks for. */
+    /** How long a request waits for its change to finish. */
     private static final Duration PATIENCE = Duration.ofMillis(1_500);
 
     private final NodeHost host;
@@ -43,13 +43,13 @@ public final class MemberChanges {
     private final Executor executor;
 
     /**
-     * What is asked of every group.
+     * A membership change for all groups.
      *
-     * @param words what it is
-     * @param each asks one group
-     * @param progress how far a group with that membership is
-     * @param ifGone what it means when this node has no replica of a group any more
-     * @param underWay what to say while it is not done
+     * @param words describes the change in errors
+     * @param each starts the change in one group
+     * @param progress derives a group's progress from its membership
+     * @param ifGone the progress to assume if this node no longer has a replica of the group
+     * @param underWay the result to report until the change is done
      */
     private record Change(
             String words,
@@ -58,7 +58,7 @@ public final class MemberChanges {
             Progress ifGone,
             String underWay) {}
 
-    /** How one group stands towards what was asked for. */
+    /** The progress of a change in one group. */
     private enum Progress {
         NOT_BEGUN,
         BEGUN,
@@ -77,9 +77,9 @@ public final class MemberChanges {
     /**
      * Makes a host a voter of every group. If it has lost its store, its replicas are replaced.
      *
-     * @param address where the others reach it, as {@code host:port}
-     * @param hostId its name; null for the host that answers at {@code address}
-     * @param store incarnation of the log store that it comes with: with another one it is no member yet; 0 for any
+     * @param address its Raft address, as {@code host:port}
+     * @param hostId its id; null for the host that is known at {@code address}
+     * @param store the incarnation of its log store, which its membership must record; 0 for any
      */
     public CompletableFuture<MemberChange> join(String address, @Nullable String hostId, long store) {
         return withCurrent(entries -> join(membershipsOf(entries), address, hostId, store));
@@ -106,10 +106,10 @@ public final class MemberChanges {
     }
 
     /**
-     * Removes a host from every group, or withdraws that it was to join.
+     * Removes a host from every group, or cancels its pending addition.
      *
-     * @param address where it is; null if {@code hostId} says who
-     * @param hostId its name; null if {@code address} says who
+     * @param address its Raft address; null if {@code hostId} is given
+     * @param hostId its id; null if {@code address} is given
      */
     public CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId) {
         if (ownHostId.equals(idOf(address, hostId)) && isMemberOfNone()) {
@@ -225,7 +225,7 @@ public final class MemberChanges {
         return PendingChanges.describe(memberships, this::isConnected);
     }
 
-    /** The members' hosts as a new one has to know them. */
+    /** Returns the cluster description that a joining host needs. */
     public Deployment deployment() {
         Map<String, Deployment.Host> hosts = new TreeMap<>();
         Map<String, String> addresses = book.addresses();
@@ -277,7 +277,10 @@ public final class MemberChanges {
         }
     }
 
-    /** What counts is what the groups' memberships say, whether or not somebody could wait for it. */
+    /**
+     * Derives the result from the groups' memberships, because a call that timed out may still have started the
+     * change.
+     */
     private MemberChange judge(List<CompletableFuture<Membership>> results, Change change) {
         boolean done = true;
         for (int group = 0; group < groups; group++) {
@@ -335,7 +338,7 @@ public final class MemberChanges {
         return stays ? Progress.NOT_BEGUN : Progress.BEGUN;
     }
 
-    /** @throws FlotillaException.Unavailable if this node is not a member of every group itself: then it cannot speak for them */
+    /** @throws FlotillaException.Unavailable if this node is not a member of every group */
     private Map<Long, Membership> memberships() {
         Map<Long, Membership> all = localMemberships();
         if (all.size() < groups) {

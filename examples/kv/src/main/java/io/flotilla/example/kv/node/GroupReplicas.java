@@ -13,7 +13,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts the replicas that this host has, or bootstraps. Later ones are created through {@link GroupMachines}. */
+/**
+ * Starts this host's recorded replicas, or bootstraps the groups. Later replicas are created through {@link
+ * GroupMachines}.
+ */
 public final class GroupReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(GroupReplicas.class);
 
@@ -32,7 +35,7 @@ public final class GroupReplicas {
     }
 
     /**
-     * Starts every replica. Blocks while their state opens. One that cannot be started costs its own group only.
+     * Starts every replica. Blocks while their state opens. A replica that fails to start affects only its own group.
      *
      * @throws FlotillaException.Unavailable if none can be started
      */
@@ -68,7 +71,7 @@ public final class GroupReplicas {
             if (initial && replicaId != 0) {
                 throw e; // the settings contradict the record
             }
-            // The group has removed this host, and may have invited it again meanwhile.
+            // The group has removed this host, and may have added it again meanwhile.
             LOG.debug("group {} is not started here: {}", group, e.getMessage());
         }
     }
@@ -90,12 +93,12 @@ public final class GroupReplicas {
         faults.remove(group);
     }
 
-    /** True while the disk of their state is full. */
+    /** Whether the disk of the state machines is full. */
     boolean isDiskFull() {
         return store.isFull();
     }
 
-    /** Why groups could not be started, in words that end with a space; empty if all were. */
+    /** Returns why groups could not be started, with a trailing space; empty if all started. */
     String faults() {
         return faults.entrySet().stream()
                 .map(fault -> "group " + fault.getKey() + " cannot be started: " + fault.getValue() + ". ")

@@ -16,10 +16,10 @@ import java.util.function.BooleanSupplier;
  * separates a fault of this node's network, which another node can avoid, from a node that is down for all. Thread safe.
  */
 final class HiddenLeaders {
-    /** Answer: one byte, 1 if the node leads a group that holds keys. */
+    /** Response: one byte, 1 if the node leads a group that holds keys. */
     private static final String LEADS = "kv.leads";
 
-    /** Request: a node's id. Answer: that node's answer to {@link #LEADS}. */
+    /** Request: a node's id. Response: that node's response to {@link #LEADS}. */
     private static final String RELAY = "kv.leads.relay";
 
     private static final Duration LEADS_TIMEOUT = Duration.ofMillis(1_500);
@@ -29,7 +29,7 @@ final class HiddenLeaders {
     private final HostCalls calls;
     private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
-    /** For each silent node, the value of {@link #relayOf}. */
+    /** For each unresponsive node, the value of {@link #relayOf}. */
     private final Map<String, String> relays = new ConcurrentHashMap<>();
 
     /** Only the polling thread uses it. */
@@ -44,7 +44,10 @@ final class HiddenLeaders {
         calls.register(RELAY, node -> calls.call(new String(node, UTF_8), LEADS, new byte[0], LEADS_TIMEOUT));
     }
 
-    /** Asks each silent node through a few of the answering ones, and forgets all other nodes. Does not block. */
+    /**
+     * Queries each unresponsive node through a few responsive ones, and drops the results for all other nodes. Does
+     * not block.
+     */
     void poll(List<String> silent, List<String> answering) {
         relays.keySet().retainAll(silent);
         round++;

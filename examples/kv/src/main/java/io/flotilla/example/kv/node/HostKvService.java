@@ -143,7 +143,7 @@ public final class HostKvService implements KvService {
         return parts.members.join(address, hostId, store).thenCompose(this::withObstacle);
     }
 
-    /** Adds to an unfinished change what only other nodes know, such as a full disk. */
+    /** Adds any obstacle that other nodes report, such as a full disk, to the result of an unfinished change. */
     private CompletableFuture<MemberChange> withObstacle(MemberChange change) {
         if (change.state() != MemberChange.State.UNDER_WAY) {
             return CompletableFuture.completedFuture(change);

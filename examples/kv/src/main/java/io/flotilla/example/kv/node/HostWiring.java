@@ -60,7 +60,7 @@ public final class HostWiring {
                         .withApplyWithStep(true));
     }
 
-    /** Where the node finds the others at first, by hostId. */
+    /** Returns the initial Raft addresses by host id. */
     public static Map<String, String> addresses(KvConfig config) {
         Map<String, String> addresses = new TreeMap<>();
         // Recorded addresses may have been reassigned, so each is used once, and this node's own only for itself.
@@ -73,7 +73,7 @@ public final class HostWiring {
         return addresses;
     }
 
-    /** A founder's replica of a group: every host is a founder, and replica ids follow the order of the host names. */
+    /** Returns the configuration of an initial member's replica. Replica ids follow the order of the host ids. */
     public static GroupConfig group(KvConfig config, long groupId) {
         Map<Long, String> founders = new TreeMap<>();
         long mine = 0;
@@ -85,7 +85,6 @@ public final class HostWiring {
         return GroupConfig.founding(groupId, mine, founders);
     }
 
-    /** How the node's host reaches the others. */
     public static NettyTransportConfig transport(KvConfig config) {
         KvConfig.Tls tls = config.tls();
         if (tls != null) {
@@ -94,7 +93,7 @@ public final class HostWiring {
         return config.insecure() ? NettyTransportConfig.plaintext() : NettyTransportConfig.loopback();
     }
 
-    /** The protection of the HTTP port. Client certificates are optional there. */
+    /** Returns the security settings of the HTTP port, where client certificates are optional. */
     public static PortSecurity httpSecurity(KvConfig config, AccessControl access) throws IOException {
         return new PortSecurity(
                 serverTls(config.clients().https() ? config.tls() : null, ClientAuth.OPTIONAL),
@@ -102,7 +101,6 @@ public final class HostWiring {
                 AllowedHosts.of(config));
     }
 
-    /** The protection of the Thrift port. */
     public static PortSecurity thriftSecurity(KvConfig config, AccessControl access) throws IOException {
         return new PortSecurity(serverTls(config.tls(), ClientAuth.REQUIRE), access);
     }

@@ -151,12 +151,12 @@ public final class Joining implements AutoCloseable {
         }
     }
 
-    /** Begins to ask; every replica has been started. */
+    /** Starts to send join requests. Call it after all replicas have started. */
     public void start() {
         rounds.execute(this::ask);
     }
 
-    /** What keeps this host from being taken in, in words; empty when nothing does. */
+    /** Returns why the join request is not accepted yet; empty once it is. */
     String words() {
         return words;
     }
@@ -189,7 +189,9 @@ public final class Joining implements AutoCloseable {
         }
     }
 
-    /** @param usual the groups' leaders have to meet this host first */
+    /**
+     * @param usual whether the problem is expected: the groups' leaders must first complete a handshake with this host
+     */
     private void tell(boolean usual, String problem) {
         if (!problem.equals(words) && !rounds.isShutdown()) {
             LOG.atLevel(usual ? Level.INFO : Level.WARN).log(problem);

@@ -42,7 +42,7 @@ final class MemberClient {
     SeedInfo seed(HostPort member) throws JoinException {
         HttpResponse<String> answer = send(member, "GET", "/raft/seed");
         if (answer.statusCode() == 404) {
-            Deployment older = deployment(member); // an earlier release, which is always a member
+            Deployment older = deployment(member); // release 0.2 or earlier, whose nodes are always members
             return new SeedInfo("", older.deployment(), older.groups(), "", true, Map.of(), Map.of(), Map.of());
         }
         try {
@@ -60,7 +60,11 @@ final class MemberClient {
         }
     }
 
-    /** What there is to join. @throws JoinException if nobody answers, or something else than a member */
+    /**
+     * Fetches the cluster description.
+     *
+     * @throws JoinException if there is no response, or it does not come from a member
+     */
     Deployment deployment(HostPort member) throws JoinException {
         HttpResponse<String> answer = send(member, "GET", "/raft/members");
         if (answer.statusCode() == 401 || answer.statusCode() == 403) {
@@ -81,9 +85,9 @@ final class MemberClient {
     }
 
     /**
-     * Asks to make this host a member.
+     * Sends a join request for this host.
      *
-     * @param store incarnation of its log store
+     * @param store the incarnation of its log store
      */
     HttpResponse<String> join(HostPort member, KvConfig config, long store) throws JoinException {
         String zone = config.cluster().zone();

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Assembles what a node runs on its host, and owns the threads for that. */
+/** Assembles the services of a node on its host, and owns their threads. */
 public final class NodeParts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeParts.class);
     private static final int QUEUE = 4096;
@@ -61,7 +61,7 @@ public final class NodeParts implements AutoCloseable {
     private final ScheduledExecutorService upkeep =
             Executors.newScheduledThreadPool(3, new DefaultThreadFactory("kv-upkeep", true));
 
-    /** @param joins whether the node has yet to ask for its membership */
+    /** @param joins whether the node still has to send its join request */
     public NodeParts(
             KvConfig config, NodeHost host, KvStore store, KvMetrics metrics, AccessControl access, boolean joins)
             throws IOException {

@@ -26,7 +26,7 @@ public final class NodeTransport implements TransportFactory {
         return transport;
     }
 
-    /** Begins a server on the event loop of the host, which has been opened. */
+    /** Returns a server bootstrap on the host's event loop. The host must be open. */
     public ServerBootstrap serverOnLoops() {
         if (made == null) {
             throw new IllegalStateException("the host has not been opened");

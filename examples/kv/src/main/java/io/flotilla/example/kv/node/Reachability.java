@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
  * so only a round trip shows that its requests would time out. Pings wake no idle group. Thread safe.
  */
 final class Reachability {
-    /** A request without content. An earlier release answers that it lacks the service, which is a round trip too. */
+    /** An empty request. A release without this call responds with an error, which also proves a round trip. */
     static final String PING = "kv.ping";
 
     /** Long, because an overloaded node answers late. Each poll sends a ping, so its answers still arrive steadily. */
@@ -23,12 +23,15 @@ final class Reachability {
 
     private static final long FAILING_NS = 2_000_000_000L;
 
-    /** A node that answered promptly is unreachable after this much silence, which is longer than an election takes. */
+    /**
+     * A node that was responding promptly is unreachable after this long without a response. That is longer than an
+     * election takes.
+     */
     private static final long SILENCE_NS = 4_000_000_000L;
 
     /**
      * Pings queue behind writes, so under overload a round trip can grow by seconds from one ping to the next. The allowed
-     * silence therefore grows by this multiple of the slowest recent round trip, up to {@link #MAX_SILENCE_NS}.
+     * wait therefore grows by this multiple of the slowest recent round trip, up to {@link #MAX_SILENCE_NS}.
      */
     private static final int ROUND_TRIPS = 4;
 
@@ -56,7 +59,7 @@ final class Reachability {
         this.clockNs = clockNs;
     }
 
-    /** Pings the nodes, and forgets all others. Does not block. */
+    /** Pings the nodes, and drops the state of all others. Does not block. */
     void poll(Set<String> nodes) {
         waitingSinceNs.keySet().retainAll(nodes);
         slowest.keySet().retainAll(nodes);

@@ -38,7 +38,7 @@ public final class Readiness implements AutoCloseable {
     private static final long POLL_MS = 500;
     private static final String NETWORK_ADVICE = "; check its load, and the network in both directions";
 
-    /** In the words with which other hosts refuse one that comes with a new store and does not join. */
+    /** Part of the error with which peers refuse a host that has a new log store and was not started with --join. */
     private static final String LOST_STORE = "wiped or replaced";
 
     private static final String LOST_STORE_ADVICE =
@@ -49,14 +49,14 @@ public final class Readiness implements AutoCloseable {
     private final int groups;
     private final KvConfig config;
     private final KeyReads reads;
-    /** This start bootstraps a cluster whose flags ask for a configuration. */
+    /** Whether this start bootstraps a cluster whose flags require a placement configuration. */
     private final boolean awaitsConfig;
 
     private final GroupReplicas replicas;
     private final Rebuild rebuild;
     private final Reachability peers;
     private final HiddenLeaders hiddenLeaders;
-    /** Null for a host that nobody has to let in. */
+    /** Null unless this host is joining. */
     private final @Nullable Joining joining;
 
     private final Set<Long> waiting = new ConcurrentSkipListSet<>();
@@ -92,7 +92,7 @@ public final class Readiness implements AutoCloseable {
         });
     }
 
-    /** Begins to ask; every replica has been started. */
+    /** Starts the probes. Call it after all replicas have started. */
     public void start() {
         rounds.execute(this::round);
         var unused = rounds.scheduleWithFixedDelay(this::logAdvice, 0, ADVICE_MS, TimeUnit.MILLISECONDS);
@@ -112,7 +112,7 @@ public final class Readiness implements AutoCloseable {
             } else if (!rebuild.reason().isEmpty()) {
                 var unused = reason(); // ends the check once this node is a voter of every group
             }
-        } catch (RuntimeException e) { // would cancel all later polls
+        } catch (RuntimeException e) { // an uncaught exception would cancel all later polls
             LOG.debug("will retry: {}", e.toString());
         }
     }
@@ -133,7 +133,7 @@ public final class Readiness implements AutoCloseable {
                         group.groupId() != Placement.METADATA_GROUP && group.replicaRole() == ReplicaRole.LEADER);
     }
 
-    /** Why the node cannot serve now, in words; empty when it can. Any thread; does not block. */
+    /** Returns why the node cannot serve; empty if it is ready. Any thread; does not block. */
     String reason() {
         HostHealth health = host.health();
         if (!health.live()) {
@@ -228,7 +228,7 @@ public final class Readiness implements AutoCloseable {
                         problem -> problem.contains("is full") || problem.startsWith("the log store has not answered"));
     }
 
-    /** What an operator has to do, if anything; ends with a space. */
+    /** Returns advice for the operator, with a trailing space; or an empty string. */
     private String advice() {
         String joins = joining == null ? "" : joining.words();
         if (!joins.isEmpty()) {

@@ -45,7 +45,7 @@ public final class SeedDiscovery {
                 : stored;
     }
 
-    /** What this node tells the other seeds. Any thread. */
+    /** Returns this node's response to other seeds. Any thread. */
     public SeedInfo info() {
         SeedRecord now = record;
         return new SeedInfo(
@@ -59,7 +59,7 @@ public final class SeedDiscovery {
                 Map.of(config.hostId(), config.address().toString()));
     }
 
-    /** What this node waits for. Any thread. */
+    /** Returns why this node has no cluster yet. Any thread. */
     public String waiting() {
         return waiting;
     }

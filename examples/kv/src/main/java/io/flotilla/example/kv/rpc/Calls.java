@@ -42,14 +42,16 @@ import org.apache.thrift.transport.TMemoryInputTransport;
 import org.apache.thrift.transport.TTransportException;
 import org.jspecify.annotations.Nullable;
 
-/** What each call does. Thread safe. */
+/** Decodes Thrift calls and dispatches them to the service. Thread safe. */
 final class Calls {
     static final String PIPELINE = "pipeline";
 
     private static final int MAX_NAME = 64;
 
     private static final long NO_LIMIT = -1;
-    /** Above the largest batch, so that one that is only a little too large is refused as such. */
+    /**
+     * Above the batch limit, so that a slightly oversized batch gets the specific error instead of a protocol error.
+     */
     private static final long MAX_ELEMENTS = 10L * RequestLimits.MAX_OPS;
 
     private final KvService service;
@@ -78,7 +80,7 @@ final class Calls {
         return access;
     }
 
-    /** Answers the message of a frame; never throws, and the future never fails. */
+    /** Handles the call in a frame. Never throws, and the future never fails. */
     CompletableFuture<Reply> answer(byte[] frame, Caller caller) {
         TProtocol in;
         TMessage call;
@@ -294,7 +296,7 @@ final class Calls {
                         0));
     }
 
-    /** Checks the caller's role. What throws before it begins fails like what fails later. */
+    /** Checks the caller's role and starts the call. An exception becomes a failed future. */
     private static <T> CompletableFuture<T> begun(Caller caller, Role needed, Supplier<CompletableFuture<T>> call) {
         try {
             if (!caller.role().includes(needed)) {

@@ -12,9 +12,9 @@ import org.apache.thrift.protocol.TMessageType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts what a client sends into frames: four bytes of length, big-endian, then a message, which goes on as {@code byte[]}. A length that
- * no call has goes on as {@link BadLength}, and nothing after it. Memory follows what has come, not what is announced; where the node has none left for it, {@link
- * NoMemory} goes on.
+ * Splits the input into frames: a four-byte big-endian length, then a message, which is emitted as {@code byte[]}. An
+ * invalid length emits {@link BadLength}, and the rest of the input is discarded. Memory is reserved for the bytes
+ * received, not for the announced length; if none is left, {@link NoMemory} is emitted.
  */
 final class FrameDecoder extends ByteToMessageDecoder {
     private static final int LENGTH_BYTES = 4;
@@ -26,15 +26,15 @@ final class FrameDecoder extends ByteToMessageDecoder {
 
     private final int maxBytes;
     private final DirectMemory.Share memory;
-    /** What was taken for a frame that is not whole yet. */
+    /** Memory reserved for the incomplete frame. */
     private int heldBytes;
 
     private boolean lost;
 
-    /** What stood where the length of a frame should. */
+    /** A frame length that is out of range. */
     record BadLength(int length, TMessage call) {}
 
-    /** Stands for a frame that was thrown away. */
+    /** A frame that was dropped for lack of memory. */
     record NoMemory(TMessage call) {}
 
     FrameDecoder(int maxBytes, DirectMemory.Share memory) {

@@ -10,7 +10,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
  * flush. Reading pauses while it has too many calls open, or all clients together use too much memory. Owned by the
  * connection's event loop.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // a write or close that fails ends the connection
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 final class PipelinedConnection extends ChannelInboundHandlerAdapter {
     private static final int MAX_OPEN_CALLS = 1024;
     private static final int CALL_BYTES = 1024;

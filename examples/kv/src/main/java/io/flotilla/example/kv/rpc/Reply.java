@@ -11,28 +11,27 @@ import org.apache.thrift.protocol.TMessageType;
 import org.apache.thrift.transport.TMemoryBuffer;
 
 /**
- * One answer.
+ * The reply to a Thrift call.
  *
- * @param head names the call that it answers
+ * @param head identifies the call
  * @param body a result or a {@link TApplicationException}
- * @param bodyBytes about how long it is
- * @param last the connection ends with it, for nobody knows where the next call begins
+ * @param bodyBytes estimated size of the body
+ * @param last whether to close the connection afterwards, because the start of the next call is unknown
  */
 record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last) {
     private static final int LENGTH_BYTES = 4;
     private static final int HEAD_BYTES = 128;
 
-    /** What a call has come to. */
     static Reply result(TMessage call, TSerializable result, int bytes) {
         return new Reply(new TMessage(call.name, TMessageType.REPLY, call.seqid), result, bytes, false);
     }
 
-    /** A call that was not begun. */
+    /** An error for a call that was not started. */
     static Reply refusal(TMessage call, int type, String message) {
         return error(call, type, message, false);
     }
 
-    /** Something that is no call; its sender is told, and the connection ends. */
+    /** An error for input that is not a call. It closes the connection. */
     static Reply last(int type, String message) {
         return error(new TMessage(), type, message, true);
     }
@@ -42,14 +41,14 @@ record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last) {
         return new Reply(head, new TApplicationException(type, message), message.length(), last);
     }
 
-    /** The bytes as a frame. */
+    /** Encodes the reply as a frame. */
     ByteBuf frame() {
         TMemoryBuffer out = written(new byte[LENGTH_BYTES]);
         int length = out.length();
         return Unpooled.wrappedBuffer(out.getArray(), 0, length).setInt(0, length - LENGTH_BYTES);
     }
 
-    /** The bytes without a frame, for a client that does not know of frames. */
+    /** Encodes the reply without a frame, for a client that uses the unframed transport. */
     ByteBuf bare() {
         TMemoryBuffer out = written(new byte[0]);
         return Unpooled.wrappedBuffer(out.getArray(), 0, out.length());

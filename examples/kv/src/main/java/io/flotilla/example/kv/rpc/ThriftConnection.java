@@ -10,9 +10,9 @@ import org.apache.thrift.TApplicationException;
 import org.apache.thrift.protocol.TMessage;
 import org.apache.thrift.protocol.TMessageType;
 
-/** One client: has its calls answered one after the other, however many it sends ahead. Owned by the connection's event loop. */
+/** One Thrift connection. Calls are served one at a time, in order. Owned by the connection's event loop. */
 final class ThriftConnection extends Conversation {
-    /** What a message begins with, in the place of a length, when its client does not use frames. */
+    /** The first two bytes from a client that uses the unframed transport. */
     private static final int UNFRAMED = 0x8001;
 
     private final Calls calls;

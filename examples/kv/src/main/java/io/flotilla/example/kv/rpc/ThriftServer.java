@@ -37,12 +37,12 @@ public final class ThriftServer implements AutoCloseable {
     }
 
     /**
-     * Listens. Blocks until the address is bound.
+     * Listens on new event loops. Blocks until the address is bound.
      *
-     * @param address where; port 0 for any
-     * @param threads event loops, at least 1
-     * @param tls what clients must prove themselves to, closed with the server; null for plaintext
-     * @throws IOException if the address cannot be bound; the message names it, and {@code tls} is closed
+     * @param address port 0 selects a free port
+     * @param threads number of event loops, at least 1
+     * @param tls closed with the server; null for plaintext
+     * @throws IOException if the address cannot be bound; {@code tls} is closed then
      */
     public static ThriftServer start(
             InetSocketAddress address, int threads, ThriftLimits limits, @Nullable ServerTls tls, KvService service)
@@ -66,12 +66,12 @@ public final class ThriftServer implements AutoCloseable {
         }
     }
 
-    /** The port that is really listened on. */
+    /** Returns the bound port. */
     public int port() {
         return listener.port();
     }
 
-    /** Stops listening and closes every connection. Blocks, bounded in time. */
+    /** Stops listening and closes every connection. Blocks for a bounded time. */
     @Override
     public void close() {
         listener.close();

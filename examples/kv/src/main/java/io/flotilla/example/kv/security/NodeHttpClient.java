@@ -32,7 +32,7 @@ public final class NodeHttpClient {
     private final @Nullable Path certificate;
     private final @Nullable Path key;
 
-    /** By the server name that they verify. Guarded by this. */
+    /** Clients by the server name that they verify. Guarded by this. */
     private final Map<String, HttpClient> clients = new HashMap<>();
 
     /** The modification times of the TLS files when {@link #clients} were created. Guarded by this. */

@@ -5,7 +5,7 @@ import io.netty.channel.ChannelPipeline;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What protects a port for clients.
+ * The TLS and access control of a client port.
  *
  * @param tls closed with the server; null for plaintext
  * @param hosts applies to HTTP only

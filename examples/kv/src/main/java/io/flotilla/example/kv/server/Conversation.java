@@ -13,34 +13,38 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * One client, one request at a time: the next message is asked for only when the last one was answered. After a last answer the connection
- * ends so that the client gets to see it. Owned by the connection's event loop.
+ * A client connection that serves one request at a time: it reads the next request only after the previous response is
+ * written. After a final response it lingers, so that the client can read that response. Owned by the connection's
+ * event loop.
  */
 @SuppressWarnings(
-        "FutureReturnValueIgnored") // a write or close that fails ends the connection, which is all that can be done
+        "FutureReturnValueIgnored") // a failed write or close ends the connection
 public abstract class Conversation extends ChannelInboundHandlerAdapter {
-    /** How long what a refused client still sends is read and thrown away, so that it gets to see the answer. */
+    /**
+     * How long input is discarded after the final response. Closing with unread input would reset the connection and
+     * lose the response.
+     */
     private static final int LINGER_MS = 2_000;
 
     private final SenderWatch watch;
 
-    /** True from asking for a message until it comes. */
+    /** Whether a read is pending. */
     private boolean asked;
 
-    /** True from the end of a request to the end of its answer. */
+    /** True from the end of a request until its response is written. */
     private boolean serving;
 
-    /** True once the client has said that it sends no more; it may still wait for answers. */
+    /** Whether the client has shut down its output. It may still wait for responses. */
     private boolean inputEnded;
 
-    /** True once the last answer is on its way: nothing is read any more. */
+    /** Whether the final response has been sent. Further input is discarded. */
     private boolean ending;
 
     protected Conversation(SenderWatch watch) {
         this.watch = watch;
     }
 
-    /** A client that is one too many: it is told so, and nothing that it sends is read. */
+    /** Returns a handler for a connection over the limit. It sends {@code answer} and reads no request. */
     public static Conversation farewell(SenderWatch watch, Object answer) {
         return new Conversation(watch) {
             @Override
@@ -56,22 +60,24 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
         };
     }
 
-    /** Takes a message, which is released afterwards. Then {@link #ask}, {@link #serve}, or {@link #answerLast}. */
+    /**
+     * Handles a message, which is released afterwards. Must lead to {@link #ask}, {@link #serve} or {@link
+     * #answerLast}.
+     */
     protected abstract void received(ChannelHandlerContext ctx, Object message);
 
-    /** Tells a client that its request took too long to arrive, with {@link #answerLast}. */
+    /** Reports to the client, with {@link #answerLast}, that its request did not arrive in time. */
     protected abstract void tooSlow(ChannelHandlerContext ctx);
 
-    /** Releases what was gathered of a request: the rest will not come. */
+    /** Releases the buffers of an incomplete request. */
     protected void forget() {}
 
-    /** Asks for the next message. */
     protected final void ask(ChannelHandlerContext ctx) {
         asked = true;
         ctx.read();
     }
 
-    /** The request is complete. What it comes to, at some time and in any thread, is given to {@code then} on the event loop. */
+    /** Waits for the result of a complete request, and passes it to {@code then} on the event loop. */
     protected final <T> void serve(ChannelHandlerContext ctx, CompletableFuture<T> result, Consumer<T> then) {
         serving = true;
         watch.serving();
@@ -89,12 +95,12 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
         return ending;
     }
 
-    /** True once the server stops: the request under way is to be answered with {@link #answerLast}. */
+    /** Whether the server is stopping, so that the current request must end with {@link #answerLast}. */
     protected final boolean endsWithNextAnswer() {
         return watch.endsWithNextAnswer();
     }
 
-    /** Writes an answer, and asks for the next request when it is out. */
+    /** Writes a response, and then reads the next request. */
     protected final void answer(ChannelHandlerContext ctx, Object answer) {
         watch.writing();
         ctx.writeAndFlush(answer).addListener(done -> {
@@ -112,7 +118,7 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
         ctx.executor().execute(() -> next(ctx)); // not inline: many queued requests would overflow the stack
     }
 
-    /** Writes an answer and ends the connection: no more is sent, and what still comes is thrown away for a while. */
+    /** Writes the final response, shuts down the output, and closes the connection after {@link #LINGER_MS}. */
     protected final void answerLast(ChannelHandlerContext ctx, Object answer) {
         ending = true;
         watch.writing();
@@ -134,7 +140,7 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
         ask(ctx);
     }
 
-    /** A read brought too little for a message: what was asked for must be asked for again. */
+    /** Reads again if the last read did not complete a message. */
     @Override
     public final void channelReadComplete(ChannelHandlerContext ctx) {
         if (asked) {
@@ -180,7 +186,7 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
         ctx.close();
     }
 
-    /** Asks for the next request. A client that has ended its side is served what it had sent before. */
+    /** Reads the next request. Requests that a client sent before it shut down its output are still served. */
     private void next(ChannelHandlerContext ctx) {
         serving = false;
         watch.idle();

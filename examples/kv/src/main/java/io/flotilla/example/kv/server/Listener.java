@@ -23,34 +23,34 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A port that is served to a limited number of clients, on event loops of its own or on those of somebody else. */
+/** Accepts a limited number of connections on a port, on its own event loops or on shared ones. */
 @SuppressWarnings(
-        "FutureReturnValueIgnored") // a write or close that fails ends the connection, which is all that can be done
+        "FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class Listener implements AutoCloseable {
     private static final int BACKLOG = 256;
     private static final int CLOSE_MS = 3_000;
     private static final long LOOK_AGAIN_NS = 5_000_000;
 
-    /** Who was answered so lately may have sent the next request, which nobody has read yet. */
+    /** A client that got a response this recently may have sent another request, which is not read yet. */
     private static final long LATELY_NS = 250_000_000;
 
     private final String protocol;
     private final int maxConnections;
     private final Greeter greeter;
-    /** Its own loops; null when they are somebody else's. */
+    /** Null if the event loops are shared. */
     private final @Nullable EventLoopGroup group;
 
     private final AtomicInteger connections = new AtomicInteger();
     private final ChannelGroup open = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
     private final Channel listener;
 
-    /** What is served. */
+    /** Sets up the pipeline of a new connection. */
     @FunctionalInterface
     public interface Greeter {
         /**
-         * Adds the handlers of a new connection, which reads nothing unless it is asked to.
+         * Adds the handlers. Auto-read is off.
          *
-         * @param oneTooMany the client is to be told so, and nothing else
+         * @param oneTooMany whether the connection exceeds the limit, and must only be sent an error
          */
         void greet(ChannelPipeline pipeline, boolean oneTooMany);
     }
@@ -72,13 +72,13 @@ public final class Listener implements AutoCloseable {
     }
 
     /**
-     * Listens. Blocks until the address is bound.
+     * Listens on new event loops. Blocks until the address is bound.
      *
-     * @param protocol its name, for people
-     * @param address where; port 0 for any
-     * @param threads event loops, at least 1
-     * @param maxConnections open at once; beyond this the longest-idle one is closed, or the new one if none is idle
-     * @throws IOException if the address cannot be bound; the message names it
+     * @param protocol the name for threads and error messages
+     * @param address port 0 selects a free port
+     * @param threads number of event loops, at least 1
+     * @param maxConnections beyond this the longest-idle connection is closed, or the new one if none is idle
+     * @throws IOException if the address cannot be bound
      */
     public static Listener start(
             String protocol, InetSocketAddress address, int threads, int maxConnections, Greeter greeter)
@@ -95,9 +95,9 @@ public final class Listener implements AutoCloseable {
     }
 
     /**
-     * The same on event loops that outlive the listener.
+     * Listens on shared event loops, which outlive the listener.
      *
-     * @param server has its loops and its kind of channel, and nothing else
+     * @param server a bootstrap with only its event loops and channel type set
      */
     public static Listener start(
             String protocol, InetSocketAddress address, ServerBootstrap server, int maxConnections, Greeter greeter)
@@ -105,14 +105,14 @@ public final class Listener implements AutoCloseable {
         return new Listener(protocol, address, server, null, maxConnections, greeter);
     }
 
-    /** Where a listener's connections run. */
+    /** Starts a listener on a particular set of event loops. */
     @FunctionalInterface
     public interface Loops {
         Listener listen(String protocol, InetSocketAddress address, int maxConnections, Greeter greeter)
                 throws IOException;
     }
 
-    /** Event loops of each listener's own. */
+    /** Gives each listener its own event loops. */
     public static Loops own(int threads) {
         return (protocol, address, max, greeter) -> start(protocol, address, threads, max, greeter);
     }
@@ -122,12 +122,12 @@ public final class Listener implements AutoCloseable {
         return (protocol, address, max, greeter) -> start(protocol, address, servers.get(), max, greeter);
     }
 
-    /** The port that is really listened on. */
+    /** Returns the bound port. */
     public int port() {
         return ((InetSocketAddress) listener.localAddress()).getPort();
     }
 
-    /** Stops listening, lets what is under way be answered, and closes every connection. Blocks, bounded in time. */
+    /** Stops listening, lets requests in flight finish, and closes every connection. Blocks for a bounded time. */
     @Override
     public void close() {
         listener.close().awaitUninterruptibly(CLOSE_MS);
@@ -142,7 +142,7 @@ public final class Listener implements AutoCloseable {
         }
     }
 
-    /** Closes connections on which nothing is under way, and lets the others end with their next answer; false if there are none of these. */
+    /** Closes idle connections, and marks busy ones to close after their next response. Returns whether any is busy. */
     private boolean closeIdle() {
         boolean anyBusy = false;
         long nowNs = System.nanoTime();
@@ -209,7 +209,7 @@ public final class Listener implements AutoCloseable {
         int count = connections.incrementAndGet();
         channel.closeFuture().addListener(closed -> connections.decrementAndGet());
         if (count > 2 * maxConnections) {
-            channel.close(); // not even those that are told to go away may be any number
+            channel.close(); // connections that are being rejected are bounded too
             return;
         }
         greeter.greet(channel.pipeline(), count > maxConnections && !makeRoom());

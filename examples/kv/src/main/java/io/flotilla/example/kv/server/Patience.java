@@ -1,11 +1,11 @@
 package io.flotilla.example.kv.server;
 
 /**
- * How long a client may hold a connection.
+ * The timeouts of a client connection.
  *
  * @param requestMs from the first byte of a request to its last
- * @param idleMs between an answer and the next request; {@link #UNLIMITED} to keep idle connections open
- * @param writeMs for a client to take its answer
+ * @param idleMs between a response and the next request; {@link #UNLIMITED} to keep idle connections open
+ * @param writeMs for the client to read a response
  */
 public record Patience(int requestMs, int idleMs, int writeMs) {
     /** Disables the idle timeout. */

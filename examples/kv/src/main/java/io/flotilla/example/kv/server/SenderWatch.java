@@ -5,13 +5,13 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sees to it that a client can hold a connection only so long: while it sends a request, takes an answer, or does nothing. It arms one
- * timer per connection, which moves on when it fires early, and none per request. Owned by the connection's event loop.
+ * Enforces the request, write and idle timeouts of a connection. It uses one timer per connection, which is
+ * rescheduled if it fires early, instead of one per request. Owned by the connection's event loop.
  */
 @SuppressWarnings(
-        "FutureReturnValueIgnored") // a write or close that fails ends the connection, which is all that can be done
+        "FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class SenderWatch extends ChannelInboundHandlerAdapter {
-    /** Told to the handlers behind when a request takes too long to arrive. */
+    /** The user event that is fired when a request does not arrive in time. */
     public static final Object TOO_SLOW = new Object();
 
     static final long BUSY = Long.MAX_VALUE;
@@ -26,13 +26,12 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
     private final Patience patience;
     private State state = State.IDLE;
     private long deadlineNs;
-    /** Since when nothing is under way, by {@link System#nanoTime}; {@link #BUSY} while something is. */
+    /** The {@link System#nanoTime} at which the connection became idle; {@link #BUSY} during a request. */
     private volatile long idleSinceNs;
 
     private volatile boolean last;
     private boolean removed;
 
-    /** Watches one connection, from now on. */
     public SenderWatch(Patience patience) {
         this.patience = patience;
         enter(State.IDLE, patience.idleMs());
@@ -56,27 +55,27 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
         ctx.fireChannelRead(message);
     }
 
-    /** The request is complete: from here on the service's deadline holds. */
+    /** Call when the request is complete. The service's deadline applies from then on. */
     public void serving() {
         enter(State.SERVING, Integer.MAX_VALUE);
     }
 
-    /** The answer was handed to the socket. */
+    /** Call when the response is handed to the socket. */
     public void writing() {
         enter(State.WRITING, patience.writeMs());
     }
 
-    /** The answer is out: the next request may come. */
+    /** Call when the response is written. */
     public void idle() {
         enter(State.IDLE, patience.idleMs());
     }
 
-    /** Since when the connection waits for a request; {@link #BUSY} if one is under way. Any thread. */
+    /** Any thread. */
     long idleSinceNs() {
         return idleSinceNs;
     }
 
-    /** The server stops: the next answer is to be the last. Any thread. */
+    /** Makes the next response the final one, because the server is stopping. Any thread. */
     void endWithNextAnswer() {
         last = true;
     }
@@ -104,7 +103,7 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
         if (state == State.IDLE && patience.idleMs() == Patience.UNLIMITED) {
             arm(ctx, patience.requestMs());
         } else if (leftNs > 0) {
-            // a request that begins meanwhile has its own, shorter deadline
+            // A request that starts meanwhile has a shorter deadline.
             arm(ctx, Math.min(patience.requestMs(), TimeUnit.NANOSECONDS.toMillis(leftNs) + 1));
         } else if (state == State.RECEIVING) {
             serving();

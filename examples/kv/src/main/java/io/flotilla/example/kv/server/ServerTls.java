@@ -21,7 +21,10 @@ import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** TLS as between nodes: version 1.3 alone, and a client needs a certificate of the same authority, whatever name is in it. */
+/**
+ * Server-side TLS 1.3 with the node's certificate. A client certificate must be signed by the same CA; its name is not
+ * checked here.
+ */
 public final class ServerTls implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
     private static final int HANDSHAKE_MS = 10_000;
@@ -30,21 +33,20 @@ public final class ServerTls implements AutoCloseable {
 
     private final TlsCredentials credentials;
     private final ClientAuth clientAuth;
-    /** Made of the credentials that were in force last. */
+    /** Built from the most recently loaded credentials. */
     private volatile JdkSslContext context;
 
-    /** Does the costly steps of handshakes: no event loop waits for them. A connection has one here at most. */
+    /** Runs the expensive handshake tasks off the event loops. Each connection has at most one task queued. */
     private final ScheduledExecutorService steps;
 
     private final AtomicLong failures = new AtomicLong();
     private final AtomicLong loggedNs = new AtomicLong(System.nanoTime() - PAUSE_NS);
 
     /**
-     * Reads PEM files; those that were replaced are read again in the background within 5 s.
+     * Reads the PEM files. Replaced files are reloaded in the background within 5 s.
      *
-     * @param ca the authority
      * @param key PKCS#8 without a password
-     * @throws IOException if they cannot be used, in words
+     * @throws IOException if a file cannot be used
      */
     public ServerTls(Path ca, Path certificate, Path key) throws IOException {
         this(ca, certificate, key, ClientAuth.REQUIRE);
@@ -63,7 +65,7 @@ public final class ServerTls implements AutoCloseable {
         var unused = steps.scheduleWithFixedDelay(credentials::look, RELOAD_SECONDS, RELOAD_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** The first handler of a new connection. */
+    /** Returns the handler to install first on a new connection. */
     public SslHandler handler(Channel channel) {
         SslHandler handler = context().newHandler(channel.alloc(), steps);
         handler.setHandshakeTimeoutMillis(HANDSHAKE_MS);
@@ -102,13 +104,13 @@ public final class ServerTls implements AutoCloseable {
                 false);
     }
 
-    /** Once a second at most: strangers decide how often there is reason to. */
+    /** Logs at most once a second, because unauthenticated clients can cause any number of failures. */
     private void log(Channel channel, Throwable cause) {
         long count = failures.incrementAndGet();
         long now = System.nanoTime();
         long last = loggedNs.get();
         if (now - last >= PAUSE_NS && loggedNs.compareAndSet(last, now)) {
-            // what it sent instead may be a secret of its own, and Netty's message has it
+            // Netty's message quotes the plaintext, which may hold a secret.
             String reason = cause instanceof NotSslRecordException ? "the client sent plaintext" : cause.toString();
             LOG.warn("TLS handshake with {} failed: {} ({} failures so far)", channel.remoteAddress(), reason, count);
         }

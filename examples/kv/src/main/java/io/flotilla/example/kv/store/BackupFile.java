@@ -34,7 +34,7 @@ public final class BackupFile implements AutoCloseable {
     private final String deployment;
     private final int groups;
 
-    /** What a backup holds. {@code highestIndex} bounds its revisions; {@code checksum} is hexadecimal. */
+    /** A summary of a backup. {@code highestIndex} bounds its revisions; {@code checksum} is hexadecimal. */
     public record Summary(String deployment, int groups, long keys, long highestIndex, String checksum) {}
 
     /** Reads the header from a stream, which {@link #close} closes. */

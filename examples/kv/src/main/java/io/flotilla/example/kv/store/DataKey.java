@@ -7,28 +7,28 @@ import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a value lies in the environment. Big-endian, so that a group's keys are neighbours.
+ * The LMDB key of a value. Big-endian, so that a group's keys are adjacent.
  *
  * <pre>
  *   0          8             12
  *   groupId    generation    key ...
  * </pre>
  *
- * <p>The generation tells the present state of a group from one that a snapshot is about to replace it with.
+ * <p>The generation separates a group's current state from a snapshot that is being installed.
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is defined below
 record DataKey(long groupId, int generation, byte[] key) implements Comparable<DataKey> {
     static final int GENERATION_OFFSET = 8;
     static final int KEY_OFFSET = 12;
 
-    /** Writes the key at 0. @return its length */
+    /** Encodes the key at offset 0, and returns its length. */
     int encode(MutableDirectBuffer buffer) {
         encodePrefix(buffer, groupId, generation);
         buffer.putBytes(KEY_OFFSET, key);
         return KEY_OFFSET + key.length;
     }
 
-    /** Writes what all keys of a group's generation begin with. @return its length */
+    /** Encodes the prefix of all keys in a group's generation, and returns its length. */
     static int encodePrefix(MutableDirectBuffer buffer, long groupId, int generation) {
         buffer.putLong(0, groupId, ByteOrder.BIG_ENDIAN);
         buffer.putInt(GENERATION_OFFSET, generation, ByteOrder.BIG_ENDIAN);

@@ -5,20 +5,20 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * How far a group is, as it is stored in the transaction that stores its data. Big-endian.
+ * A group's generation and applied index, committed in the same transaction as its data. Big-endian.
  *
  * <pre>
  *   0        1            5
  *   version  generation   applied index
  * </pre>
  *
- * @param generation which keys are the group's state
+ * @param generation selects the keys of the group's current state
  * @param appliedIndex log index of the last command in it; 0 when there is none
  */
 record GroupRecord(int generation, long appliedIndex) {
     static final int LENGTH = 13;
 
-    /** A group that has applied nothing. */
+    /** The record of a group that has applied nothing. */
     static final GroupRecord NEW = new GroupRecord(0, 0);
 
     private static final byte VERSION = 1;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxResultBytes the limit on the encoded results of the gets; above it, nothing is applied
  */
 public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
-    /** In place of a revision: the batch is unconditional. */
+    /** The {@code ifRevision} of an unconditional batch. */
     public static final long ANY_REVISION = -1;
     /** Result value: the batch was applied. The data is a {@link KvPage} with one item per get. */
     public static final long APPLIED = -1;
@@ -41,7 +41,7 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
     }
 
     /** One operation. {@code value} is empty unless it is a put. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Op(Kind kind, byte[] key, byte[] value) {
         public Op {
             KvCommand.checkKey(key);

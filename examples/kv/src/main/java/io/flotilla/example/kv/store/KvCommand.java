@@ -8,7 +8,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client asks the store to do, as it stands in the log.
+ * A put or delete, as it is encoded in the log.
  *
  * <pre>
  *   0        1      2             4
@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * @param key 1 to {@link #MAX_KEY_BYTES} bytes
  * @param value the new value, or null to delete
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record KvCommand(byte[] key, byte @Nullable [] value) {
-    /** Longest key in bytes: an LMDB key holds 511, of which the group takes a few. */
+    /** LMDB keys have at most 511 bytes, and {@link DataKey} adds a prefix. */
     public static final int MAX_KEY_BYTES = 480;
 
-    /** Longest value in bytes: with the longest key it just fits a log entry. */
+    /** The largest value that fits in a log entry together with the largest key. */
     public static final int MAX_VALUE_BYTES = Limits.MAX_PAYLOAD_BYTES - MAX_KEY_BYTES - 4;
 
     private static final byte VERSION = 1;
@@ -37,12 +37,10 @@ public record KvCommand(byte[] key, byte @Nullable [] value) {
         checkKey(key);
     }
 
-    /** Stores a value. */
     public static KvCommand put(byte[] key, byte[] value) {
         return new KvCommand(key, value);
     }
 
-    /** Removes what is stored. */
     public static KvCommand delete(byte[] key) {
         return new KvCommand(key, null);
     }
@@ -58,7 +56,6 @@ public record KvCommand(byte[] key, byte @Nullable [] value) {
         }
     }
 
-    /** The bytes to propose. */
     public byte[] encode() {
         int valueLength = value == null ? 0 : value.length;
         byte[] bytes = new byte[KEY_OFFSET + key.length + valueLength];
@@ -74,9 +71,9 @@ public record KvCommand(byte[] key, byte @Nullable [] value) {
     }
 
     /**
-     * Reads a command; the bytes are copied.
+     * Decodes a command, and copies its bytes.
      *
-     * @throws KvStoreException if these bytes are no command that this version knows
+     * @throws KvStoreException if the command is malformed or has an unknown version
      */
     public static KvCommand decode(DirectBuffer buffer, int offset, int length) throws KvStoreException {
         require(length > KEY_OFFSET, "only " + length + " bytes long");

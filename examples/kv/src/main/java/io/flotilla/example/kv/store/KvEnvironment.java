@@ -26,9 +26,9 @@ import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
 /**
- * The LMDB environment with its three databases: {@code data} ({@link DataKey} to {@link StoredValue}), {@code groups} (group id to {@link
- * GroupRecord}) and {@code meta} (what this store is). Commits are synchronous, in LMDB's safest mode; read transactions are not bound to
- * threads, so that a snapshot may be saved by another thread than the one that began it.
+ * The LMDB environment and its three databases: {@code data} ({@link DataKey} to {@link StoredValue}), {@code groups}
+ * (group id to {@link GroupRecord}) and {@code meta} (format and identity). Commits are synchronous, in LMDB's safest
+ * mode. Read transactions are not bound to threads, so one thread can prepare a snapshot and another can write it.
  */
 final class KvEnvironment implements AutoCloseable {
     private static final int FORMAT_VERSION = 2;
@@ -37,12 +37,12 @@ final class KvEnvironment implements AutoCloseable {
     private static final String IDENTITY = "identity";
     private static final String FORMAT = "format";
 
-    /** Address space, not disk: more than any disk, so that the map never has to grow. */
+    /** This reserves only address space. It is larger than the disk, so that the map never has to grow. */
     private static final long LARGEST_MAP_BYTES = 1L << 40;
 
     private static final long SMALLEST_MAP_BYTES = 1L << 30;
 
-    /** Concurrent lookups and snapshots: far more than a node has threads. */
+    /** Limit on concurrent lookups and snapshots, far above a node's thread count. */
     static final int MAX_READERS = 1024;
 
     static final List<String> DATABASES = List.of("data", "groups", "meta");
@@ -64,15 +64,15 @@ final class KvEnvironment implements AutoCloseable {
     }
 
     /**
-     * Opens or makes the environment in {@code directory}, which exists.
+     * Opens or creates the environment in an existing directory.
      *
-     * @param identity what the store belongs to; recorded when it is made, and compared afterwards
+     * @param identity recorded at creation, and compared at every later open
      */
     static KvEnvironment open(Path directory, String identity) throws KvStoreException {
         make(directory);
         Env<DirectBuffer> env = openLargest(directory);
         try {
-            env.sync(true); // what a killed process left in the cache: a sync that has nothing to do promises it too
+            env.sync(true); // a killed process may have left unsynced writes in the page cache
             coverMap(env, directory.resolve(FILE));
             KvEnvironment opened = new KvEnvironment(directory, env);
             opened.checkOrRecord(FORMAT, Integer.toString(FORMAT_VERSION), directory);
@@ -101,14 +101,14 @@ final class KvEnvironment implements AutoCloseable {
     }
 
     Txn<DirectBuffer> write() {
-        env.readerCheck(); // a process that was killed while it read would keep old pages from being used again
+        env.readerCheck(); // a killed reader's slot would keep old pages from being reused
         return env.txnWrite();
     }
 
     /**
-     * True if the failure means that the disk or the map is full, which left the environment as it was. A page that was written in part belongs
-     * to a transaction that was given up, and is written again whole when that is tried again; a failure after which the environment must not be used makes
-     * LMDB refuse the next transaction with another code.
+     * Whether the failure means that the disk or the map is full. The environment is unchanged then: partly written
+     * pages belong to an aborted transaction, and a retry rewrites them. After a fatal failure, LMDB refuses the next
+     * transaction with a different code.
      */
     boolean isFull(LmdbException failure) {
         if (failure instanceof Env.MapFullException) {
@@ -117,13 +117,13 @@ final class KvEnvironment implements AutoCloseable {
         return failure instanceof LmdbNativeException e && room.isMissing(e.getResultCode());
     }
 
-    /** Reads what lies under an encoded {@link DataKey}. */
+    /** Reads the value of an encoded {@link DataKey}. */
     KvValue get(Txn<DirectBuffer> txn, DirectBuffer key) throws KvStoreException {
         DirectBuffer found = data.get(txn, key);
         return found == null ? KvValue.ABSENT : StoredValue.decode(key, found);
     }
 
-    /** Stores a value, or removes the key if there is none. */
+    /** Stores a value, or deletes the key if the value is absent. */
     void put(Txn<DirectBuffer> txn, DirectBuffer key, KvValue value) {
         byte[] bytes = value.value();
         if (bytes == null) {
@@ -140,7 +140,7 @@ final class KvEnvironment implements AutoCloseable {
         ReaderSlots.release(directory);
     }
 
-    /** A buffer outside the heap, as LMDB wants its keys. */
+    /** Allocates an off-heap buffer, which LMDB requires for keys. */
     static MutableDirectBuffer buffer(int length) {
         return new UnsafeBuffer(ByteBuffer.allocateDirect(length));
     }
@@ -185,8 +185,8 @@ final class KvEnvironment implements AutoCloseable {
     }
 
     /**
-     * Gives a file that was cut off its length back, as a hole: a page of zeros is noticed, while one behind the file's end would end the
-     * process in native code.
+     * Extends a truncated file to its recorded length with a hole. A page of zeros is detected as corruption, whereas
+     * a page beyond the end of the file would crash the process in native code.
      */
     private static void coverMap(Env<DirectBuffer> env, Path file) throws KvStoreException {
         long used = (env.info().lastPageNumber + 1) * env.stat().pageSize;

@@ -19,8 +19,8 @@ public record KvPage(List<Item> items, boolean more) {
 
     private static final int ITEM_BYTES = 14;
 
-    /** A key and what is stored under it. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    /** A key and its value. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Item(byte[] key, KvValue value) {
         /** Returns the encoded size. */
         public int bytes() {
@@ -60,7 +60,7 @@ public record KvPage(List<Item> items, boolean more) {
         return items.get(items.size() - 1).key;
     }
 
-    /** Reads bytes, without trusting their length. */
+    /** Reads {@code length} bytes. It checks the length first, because it comes from untrusted input. */
     static byte[] take(ByteBuffer in, int length) {
         if (length < 0 || length > in.remaining()) {
             throw new BufferUnderflowException();

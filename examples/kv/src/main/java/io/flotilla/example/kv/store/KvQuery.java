@@ -4,36 +4,35 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a {@link KvStateMachine} can be asked. */
+/** A query for a {@link KvStateMachine}. */
 public sealed interface KvQuery {
     /**
-     * What is stored under a key; answered by a {@link KvValue}.
+     * Reads one key. The result is a {@link KvValue}.
      *
-     * @param key not to be changed
+     * @param key must not be modified
      */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Get(byte[] key) implements KvQuery {
-        /** As a query for another node, which answers with an encoded {@link KvPage} of one item. */
+        /** Encodes the query for another node, which responds with an encoded {@link KvPage} of one item. */
         public byte[] encode() {
             return ByteBuffer.allocate(1 + key.length).put((byte) 'G').put(key).array();
         }
     }
 
     /**
-     * The first keys of a range in unsigned byte order; answered by an encoded {@link KvPage}.
+     * The first keys of a range in unsigned byte order; the result is an encoded {@link KvPage}.
      *
      * @param after exclusive; empty to start at the first key
      * @param before exclusive
      * @param limit the most items, at least 1
      */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Scan(byte[] prefix, byte[] after, byte[] before, int limit) implements KvQuery {
         /** Returns a scan of clients' keys. They are UTF-8, so they sort before the internal ones, which start with 0xFF. */
         public static Scan of(byte[] prefix, byte[] after, int limit) {
             return new Scan(prefix, after, new byte[] {(byte) 0xFF}, limit);
         }
 
-        /** As a query for any node. */
         public byte[] encode() {
             ByteBuffer out = ByteBuffer.allocate(11 + prefix.length + after.length + before.length)
                     .put((byte) 'S');
@@ -44,13 +43,13 @@ public sealed interface KvQuery {
     }
 
     /**
-     * Several keys, read from one state; answered by an encoded {@link KvPage} with one item per key. If the items
+     * Several keys, read from one state; the result is an encoded {@link KvPage} with one item per key. If the items
      * exceed the limit, the page is empty and has {@code more} set.
      *
      * @param maxResultBytes the limit on the encoded items
      */
     record Gets(List<byte[]> keys, int maxResultBytes) implements KvQuery {
-        /** As a query for any node. A node of an earlier release fails the lookup. */
+        /** Encodes the query. A node of release 0.3 or earlier fails the lookup. */
         public byte[] encode() {
             int length = 1
                     + Integer.BYTES
@@ -72,7 +71,7 @@ public sealed interface KvQuery {
         }
     }
 
-    /** The group's present state; answered by a {@link KvView} that the caller must close. */
+    /** Captures the group's current state. The result is a {@link KvView} that the caller must close. */
     record Freeze() implements KvQuery {}
 
     /** Reads an encoded {@link Get}, {@link Gets} or {@link Scan}, and throws an unchecked exception for anything else. */
@@ -91,6 +90,6 @@ public sealed interface KvQuery {
         };
     }
 
-    /** How far the group's commands are applied here; answered by a {@link Long}, the log index. */
+    /** Reads the replica's applied index, as a {@link Long}. */
     record Applied() implements KvQuery {}
 }

@@ -9,7 +9,10 @@ import org.lmdbjava.Cursor;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.Txn;
 
-/** A group's state at one moment: an LMDB read transaction. Saved at most once, by one thread; closed by saving, or by {@link KvStore#release}. */
+/**
+ * A point-in-time state of a group, held as an LMDB read transaction. One thread writes it, at most once. Writing it
+ * or {@link KvStore#release} closes it.
+ */
 public final class KvSnapshot {
     private static final int BUFFER_BYTES = 64 * 1024;
 
@@ -26,7 +29,7 @@ public final class KvSnapshot {
         this.record = record;
     }
 
-    /** Streams the state as {@link SnapshotFormat} says, and closes the snapshot. */
+    /** Streams the state in {@link SnapshotFormat}, and closes the snapshot. */
     synchronized void save(KvEnvironment environment, OutputStream out, StopSignal stop) throws Exception {
         if (closed) {
             throw new IllegalStateException("the snapshot was already saved or closed");

@@ -13,17 +13,20 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * One group's part of a {@link KvStore}: commands are {@link KvCommand}s, queries {@link KvQuery}s. The store belongs to the host and
- * outlives the machine.
+ * The state machine of one group, backed by the host's {@link KvStore}, which outlives it. Commands are {@link
+ * KvCommand}s and {@link KvBatch}es; queries are {@link KvQuery}s.
  */
 public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
     private final KvStore store;
     private final long groupId;
 
-    /** Prepared and not saved yet: closed with the machine, for each keeps old pages from being reused. */
+    /**
+     * Snapshots that are prepared but not written. They are closed with the state machine, because each keeps LMDB
+     * from reusing old pages.
+     */
     private final Set<KvSnapshot> prepared = ConcurrentHashMap.newKeySet();
 
-    /** Keeps updates apart from lookups of several keys, which must see a batch whole or not at all. */
+    /** Excludes updates during lookups of several keys, which must see each batch atomically. */
     private final Object updating = new Object();
 
     private volatile boolean closed;

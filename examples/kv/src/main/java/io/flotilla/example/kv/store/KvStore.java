@@ -30,45 +30,49 @@ import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
 
 /**
- * The state of all groups of a host. Thread safe between groups; within a group the rules of {@link
- * io.flotilla.statemachine.OnDiskStateMachine} hold. The package page draws how a command gets to disk and says why.
+ * The state of all groups of a host. Different groups may call it concurrently; within a group, the rules of {@link
+ * io.flotilla.statemachine.OnDiskStateMachine} apply. The package documentation describes the write path.
  *
- * <p>A failed write fences the store: every later call but {@link #get} throws with the first reason. A full disk does not; the layer
- * waits in memory and is tried again. When the bound of memory is reached, updates wait too, until there is space or the store is closed.
+ * <p>A failed write fences the store: every later call except {@link #get} throws with the original cause. A full disk
+ * does not fence it: the layer stays in memory and is retried. At the memory limit, updates block until there is space
+ * or the store is closed.
  */
 public final class KvStore implements AutoCloseable {
-    /** A layer of this many bytes is written before its time: 32 MiB, or less where the heap is small. */
+    /** A layer is flushed early at this size: 32 MiB, or less with a small heap. */
     static final long LAYER_BYTES = Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 32);
 
-    /** Beyond this an update waits for the layer to be written: it bounds memory. */
+    /** Above this size, an update blocks until the layer is flushed. */
     static final long MAX_PENDING_BYTES = 2 * LAYER_BYTES;
 
-    /** How long an update waits before it looks again whether a full disk has space. */
+    /** How often a blocked update retries the flush on a full disk. */
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** LMDB takes keys from outside the heap, and such memory comes back only with a collection: lookups must not take more each time. */
+    /** LMDB needs off-heap keys, and only garbage collection frees such buffers, so each thread reuses one. */
     private static final ThreadLocal<MutableDirectBuffer> LOOKUP_KEY =
             ThreadLocal.withInitial(() -> KvEnvironment.buffer(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES + 1));
 
     private final KvEnvironment environment;
     private final Map<Long, GroupRecord> groups = new ConcurrentHashMap<>();
 
-    /** What is not in LMDB yet. Replaced as one, so that a reader sees every value in at least one place. */
+    /**
+     * Writes that are not in LMDB yet. Both layers are replaced atomically, so a reader finds every value in a layer
+     * or in LMDB.
+     */
     private volatile Layers layers = new Layers(new PendingLayer(), null);
 
-    /** Read side: filling the active layer by a whole batch. Write side: cutting it. */
+    /** Read lock: adding a whole batch to the active layer. Write lock: replacing that layer. */
     private final ReentrantReadWriteLock cutting = new ReentrantReadWriteLock();
 
     /** Held while a layer is written. */
     private final ReentrantLock flushing = new ReentrantLock();
 
-    /** Read side: touching LMDB's pages. Write side: closing the environment under them. */
+    /** Read lock: accessing LMDB. Write lock: closing the environment. */
     private final ReentrantReadWriteLock closing = new ReentrantReadWriteLock();
 
     private final PageFaults faults = new PageFaults(Path.of("/proc/self/stat"));
     private final LayerFlusher flusher;
     private volatile @Nullable Throwable failure;
-    /** True from a write that found no space to one that does. */
+    /** Whether the last write failed for lack of space. */
     private volatile boolean full;
 
     private volatile boolean closed;
@@ -81,9 +85,10 @@ public final class KvStore implements AutoCloseable {
     }
 
     /**
-     * Opens or makes the store in {@code directory}. Blocks for the disk. The caller makes sure that no other process has it open.
+     * Opens or creates the store in {@code directory}. Blocks. The caller must ensure that no other process has it
+     * open.
      *
-     * @param identity what the store belongs to; a store made under another one is refused
+     * @param identity a store that was created with another identity is refused
      */
     public static KvStore open(Path directory, String identity) throws KvStoreException {
         try {
@@ -116,7 +121,7 @@ public final class KvStore implements AutoCloseable {
         return pending != null ? pending : record(groupId).appliedIndex();
     }
 
-    /** Applies a batch of {@link KvCommand}s. All of it, or, if one is no command, nothing. */
+    /** Applies a batch of commands atomically. If one is malformed, none is applied. */
     void update(long groupId, CommandBatch batch) throws KvStoreException {
         requireUsable();
         awaitRoom();
@@ -133,7 +138,10 @@ public final class KvStore implements AutoCloseable {
         flusher.filled(layers.active().sizeBytes());
     }
 
-    /** Blocks while too much waits in memory: to fail would cost the group for good what more space on the disk will mend. */
+    /**
+     * Blocks while pending writes exceed the memory limit. Failing instead would quarantine the replica, although free
+     * disk space is all it needs.
+     */
     private void awaitRoom() throws KvStoreException {
         while (layers.active().sizeBytes() > MAX_PENDING_BYTES) {
             try {
@@ -142,19 +150,20 @@ public final class KvStore implements AutoCloseable {
                 if (failure != null) {
                     throw e;
                 }
-                LockSupport.parkNanos(this, RETRY_NS); // if the store is closed meanwhile, the next try says so
+                LockSupport.parkNanos(this, RETRY_NS); // the next attempt throws if the store was closed meanwhile
             }
         }
     }
 
     /**
-     * Whether an update may have to wait for the disk: well before {@link #awaitRoom} waits, for other groups go on meanwhile. Any thread.
+     * Whether an update may block on the disk. It turns true well before {@link #awaitRoom} blocks, because other
+     * groups keep adding writes. Any thread.
      */
     boolean updateMayBlock() {
         return layers.active().sizeBytes() > MAX_PENDING_BYTES / 2;
     }
 
-    /** True while the disk has no space for what was applied: it waits in memory, and so will updates. Any thread. */
+    /** Whether applied writes are held in memory because the disk is full. Any thread. */
     public boolean isFull() {
         return full;
     }
@@ -164,10 +173,14 @@ public final class KvStore implements AutoCloseable {
         return faults.areFrequent();
     }
 
-    /** What is stored under a key. Any thread. @throws IllegalStateException when the store is closed */
+    /**
+     * Returns the value of a key. Any thread.
+     *
+     * @throws IllegalStateException if the store is closed
+     */
     KvValue get(long groupId, byte[] key) throws KvStoreException {
         if (key.length > KvCommand.MAX_KEY_BYTES) {
-            return KvValue.ABSENT; // no command can have stored it
+            return KvValue.ABSENT; // too long to have been stored
         }
         while (true) {
             GroupRecord before = record(groupId);
@@ -220,7 +233,7 @@ public final class KvStore implements AutoCloseable {
     private KvView view(long groupId, UnaryOperator<NavigableMap<DataKey, KvValue>> capture) throws KvStoreException {
         while (true) {
             int generation = record(groupId).generation();
-            // The layers are read first: whatever has left them by then is in the transaction.
+            // The layers are read first, so any layer that was flushed before is visible in the transaction.
             List<NavigableMap<DataKey, KvValue>> pending = new ArrayList<>();
             Layers now = layers;
             pending.add(capture.apply(now.active().writesOf(groupId, generation)));
@@ -270,7 +283,7 @@ public final class KvStore implements AutoCloseable {
         }
     }
 
-    /** Makes durable everything applied before the call. Blocks for the disk; does nothing when there is nothing. */
+    /** Makes all previously applied writes durable. Blocks, unless none are pending. */
     void flush() throws KvStoreException {
         flushing.lock();
         try {
@@ -296,7 +309,11 @@ public final class KvStore implements AutoCloseable {
         }
     }
 
-    /** As {@link #flush}. @throws StorageFullException if there is no space for it now */
+    /**
+     * As {@link #flush}.
+     *
+     * @throws StorageFullException if the disk is full
+     */
     void sync() throws KvStoreException, StorageFullException {
         try {
             flush();
@@ -308,18 +325,18 @@ public final class KvStore implements AutoCloseable {
         }
     }
 
-    /** Bytes that wait for the next layer to be written. */
+    /** Returns the size of the active layer. */
     long pendingBytes() {
         return layers.active().sizeBytes();
     }
 
-    /** True while something applied is not durable. */
+    /** Whether any applied write is not durable yet. */
     boolean hasPending() {
         Layers now = layers;
         return now.writing() != null || !now.active().isEmpty();
     }
 
-    /** A handle on a group's present state, all of it on disk. No update of the group runs meanwhile. */
+    /** Flushes, and captures a group's current state. No update of the group may run during the call. */
     KvSnapshot prepareSnapshot(long groupId) throws KvStoreException, StorageFullException {
         sync();
         closing.readLock().lock();
@@ -331,7 +348,10 @@ public final class KvStore implements AutoCloseable {
         }
     }
 
-    /** Replaces a group's state, durably. No update of the group runs meanwhile; other groups go on, and so do lookups. */
+    /**
+     * Replaces a group's state durably. No update of the group may run during the call; lookups and other groups
+     * continue.
+     */
     void recover(long groupId, InputStream in, StopSignal stop) throws Exception {
         flush();
         closing.readLock().lock();
@@ -347,7 +367,7 @@ public final class KvStore implements AutoCloseable {
         }
     }
 
-    /** Deletes a group's state, durably: its replica on this host is gone for good. */
+    /** Durably deletes the state of a group whose replica has left this host. */
     public void forget(long groupId) throws KvStoreException {
         if (appliedIndex(groupId) == 0) {
             return;
@@ -366,7 +386,7 @@ public final class KvStore implements AutoCloseable {
         }
     }
 
-    /** Streams what {@code snapshot} captured. */
+    /** Writes a prepared snapshot to a stream. */
     void save(KvSnapshot snapshot, OutputStream out, StopSignal stop) throws Exception {
         closing.readLock().lock();
         try {
@@ -377,7 +397,7 @@ public final class KvStore implements AutoCloseable {
         }
     }
 
-    /** Gives back what {@code snapshot} holds. Idempotent. */
+    /** Releases a snapshot's read transaction. Idempotent. */
     void release(KvSnapshot snapshot) {
         release(snapshot::close);
     }
@@ -394,7 +414,7 @@ public final class KvStore implements AutoCloseable {
         }
     }
 
-    /** Writes what is pending and closes the environment. Blocks until lookups that run have ended. Idempotent. */
+    /** Flushes pending writes and closes the environment. Blocks until running lookups finish. Idempotent. */
     @Override
     public void close() throws KvStoreException {
         flusher.close();

@@ -2,7 +2,7 @@ package io.flotilla.example.kv.store;
 
 import org.jspecify.annotations.Nullable;
 
-/** The store, a snapshot of it, or a command for it cannot be used; the message says what was found and what was expected. */
+/** The store, a snapshot or a command is unusable. The message gives the actual and the expected value. */
 public final class KvStoreException extends Exception {
     public KvStoreException(String message) {
         this(message, null);

@@ -4,14 +4,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is stored under a key.
+ * A value and its revision.
  *
- * @param value the bytes, or null if there is nothing; not to be changed
- * @param revision log index of the last write; 0 if there is nothing
+ * @param value null if the key is absent; must not be modified
+ * @param revision log index of the last write; 0 if the key is absent
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is defined below
 public record KvValue(byte @Nullable [] value, long revision) {
-    /** Nothing is stored. */
     public static final KvValue ABSENT = new KvValue(null, 0);
 
     @Override

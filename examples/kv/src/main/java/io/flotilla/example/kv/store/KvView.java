@@ -20,7 +20,7 @@ import org.lmdbjava.Txn;
  * reusing pages until it is closed. Thread safe. Its methods may wait for the disk.
  */
 public final class KvView implements AutoCloseable {
-    /** Receives keys in order, and returns whether to go on. */
+    /** Receives keys in order, and returns whether to continue. */
     interface Visitor {
         boolean visit(KvPage.Item item);
     }

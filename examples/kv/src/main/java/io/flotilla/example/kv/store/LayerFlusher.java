@@ -10,7 +10,7 @@ final class LayerFlusher implements Runnable, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LayerFlusher.class);
     private static final long LOOK_MS = 500;
 
-    /** Values that are written again meanwhile go to disk once, and the log's own flushes wait less often for this one. */
+    /** A long interval coalesces repeated writes to a key, and competes less with the Raft log's fsyncs. */
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(3);
 
     private final KvStore store;
@@ -19,7 +19,7 @@ final class LayerFlusher implements Runnable, AutoCloseable {
     private volatile boolean stopped;
     private boolean isFailing;
 
-    /** @param faults looked at in the same rhythm */
+    /** @param faults sampled by this thread too */
     LayerFlusher(KvStore store, PageFaults faults) {
         this.store = store;
         this.faults = faults;
@@ -30,7 +30,7 @@ final class LayerFlusher implements Runnable, AutoCloseable {
         thread.start();
     }
 
-    /** Tells how large the active layer has become; wakes the thread when that is enough. */
+    /** Reports the size of the active layer, and wakes the thread if it is due for a flush. */
     void filled(long sizeBytes) {
         if (sizeBytes >= KvStore.LAYER_BYTES) {
             LockSupport.unpark(thread);
@@ -55,7 +55,7 @@ final class LayerFlusher implements Runnable, AutoCloseable {
         }
     }
 
-    /** Stops the thread and waits for a write that runs. */
+    /** Stops the thread, and waits for a flush in progress. */
     @Override
     public void close() {
         stopped = true;

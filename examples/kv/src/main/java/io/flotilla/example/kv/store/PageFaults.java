@@ -7,31 +7,31 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Whether this process has lately had to wait for pages from disk, as it does when it has just started or its state is larger than memory. Then
- * a lookup may block; otherwise it takes microseconds, and to hand it to another thread costs more. {@link #look} is called by one thread.
+ * Tracks whether the process has recently had major page faults, as it does after a start or when its state exceeds
+ * memory. A lookup may block then; otherwise it takes microseconds, less than a handoff to another thread. One thread
+ * calls {@link #look}.
  */
 final class PageFaults {
-    /** So many between two looks are chance. */
+    /** Up to this many faults between two samples are ignored. */
     private static final long FEW = 8;
 
-    /** Place of the major faults behind the name of the program in {@code /proc/PID/stat} (proc(5)). */
+    /** Position of the major fault count after the program name in {@code /proc/PID/stat} (proc(5)). */
     private static final int MAJOR_FAULTS_FIELD = 10;
 
     private final Path stat;
     private long seen = -1;
     private volatile boolean frequent = true;
 
-    /** @param stat in the form of {@code /proc/self/stat}; where it cannot be read, faults count as frequent */
+    /** @param stat a file in the format of {@code /proc/self/stat}; if it is unreadable, faults count as frequent */
     PageFaults(Path stat) {
         this.stat = stat;
     }
 
-    /** True if there have been many between the last two looks, or nobody knows. Any thread. */
+    /** Whether there were many faults between the last two samples, or the count is unknown. Any thread. */
     boolean areFrequent() {
         return frequent;
     }
 
-    /** Looks how many there have been since the last look. */
     void look() {
         long now = count();
         frequent = now < 0 || seen < 0 || now - seen > FEW;

@@ -8,11 +8,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applied commands that are not in LMDB yet: the last value of each key that they touched, and how far each group has come. Filled by
- * the apply threads, read by any thread, and no longer changed once it is being written.
+ * Applied commands that are not in LMDB yet: the last value of each written key, and the applied index of each group.
+ * Apply threads fill it and any thread reads it. It is immutable once its flush starts.
  */
 final class PendingLayer {
-    /** What an entry costs beside its bytes, roughly. */
+    /** Estimated memory overhead per entry. */
     private static final int ENTRY_OVERHEAD_BYTES = 128;
 
     /** The last write to each key; {@link KvValue#ABSENT} for a deletion. */
@@ -45,7 +45,7 @@ final class PendingLayer {
         return appliedByGroup;
     }
 
-    /** Bytes taken since the layer was begun; values that were overwritten count too. */
+    /** Returns the bytes added to this layer, including overwritten values. */
     long sizeBytes() {
         return sizeBytes.get();
     }

@@ -12,11 +12,11 @@ import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream that carries a group's state to a replica that lags. Big-endian.
+ * The snapshot format of one group. Big-endian.
  *
  * <pre>
  *   header   magic "FKVS", version u16, reserved u16, applied index i64
- *   record   key length i32 (1..480), key, revision i64, value length i32, value         any number of them, keys rising
+ *   record   key length i32 (1..480), key, revision i64, value length i32, value         any number of them, in key order
  *   end      -1 as i32, number of records i64, CRC32C of all bytes before it i32
  * </pre>
  */
@@ -25,12 +25,12 @@ final class SnapshotFormat {
     private static final int VERSION = 1;
     private static final int END = -1;
 
-    /** Longest value in bytes that a reader takes memory for: no entry of the log is longer. */
+    /** Limit on the value size that a reader allocates. No log entry is larger. */
     private static final int MAX_VALUE_BYTES = 1 << 20;
 
     private SnapshotFormat() {}
 
-    /** Writes a stream. Does not close what is below it. */
+    /** Writes a snapshot. It does not close the underlying stream. */
     static final class Writer {
         private final CRC32C checksum = new CRC32C();
         private final DataOutputStream out;
@@ -61,11 +61,10 @@ final class SnapshotFormat {
         }
     }
 
-    /** One key of the stream. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Item(byte[] key, KvValue value) {}
 
-    /** Reads a stream; what it gave is worth nothing until {@link #next} has answered null. */
+    /** Reads a snapshot. Its items are unverified until {@link #next} returns null. */
     static final class Reader {
         private final CRC32C checksum = new CRC32C();
         private final DataInputStream in;
@@ -93,7 +92,7 @@ final class SnapshotFormat {
             return appliedIndex;
         }
 
-        /** The next key, or null at a proper end. */
+        /** Returns the next item, or null after verifying the end of the stream. */
         @Nullable
         Item next() throws IOException, KvStoreException {
             try {

@@ -13,12 +13,12 @@ import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
 
 /**
- * Replaces a group's state by a snapshot, in transactions of bounded size: the new state grows under a generation of its own, one last
- * transaction makes it the group's, and only then is the former one removed. A crash at any point leaves one whole state, and leftovers
- * that the next start removes.
+ * Installs a snapshot as a group's state, in transactions of bounded size. The new state is written under a new
+ * generation, a final transaction switches the group to it, and then the old generation is deleted. A crash at any
+ * point leaves one complete state; the next start deletes the leftovers.
  */
 final class SnapshotRecovery {
-    /** A transaction is committed when it holds this many bytes: it bounds memory. */
+    /** Bounds the memory of one transaction. */
     private static final long TRANSACTION_BYTES = 4L << 20;
 
     private static final int REMOVED_PER_TRANSACTION = 4096;
@@ -34,7 +34,10 @@ final class SnapshotRecovery {
         this.former = former;
     }
 
-    /** Reads the whole stream and switches to it. After an exception the former state is still the group's. @return the new record */
+    /**
+     * Reads the whole stream, switches to it and returns the new record. After an exception, the old state remains
+     * current.
+     */
     GroupRecord run(InputStream in, StopSignal stop) throws Exception {
         int generation = former.generation() + 1;
         removeGeneration(environment, groupId, generation);
@@ -51,7 +54,7 @@ final class SnapshotRecovery {
         }
     }
 
-    /** Switches to a state in which nothing was ever applied. @return the new record */
+    /** Switches to an empty state, and returns the new record. */
     GroupRecord empty() {
         return switchTo(new GroupRecord(former.generation() + 1, 0));
     }
@@ -77,7 +80,7 @@ final class SnapshotRecovery {
         removeGeneration(environment, groupId, former.generation());
     }
 
-    /** Removes what a crash in the middle of a recovery left behind. */
+    /** Deletes the generations that an interrupted recovery left behind. */
     static void removeLeftovers(KvEnvironment environment, Map<Long, GroupRecord> groups) {
         MutableDirectBuffer from = KvEnvironment.buffer(DataKey.KEY_OFFSET);
         int prefixLength = DataKey.encodePrefix(from, 0, 0);
@@ -99,7 +102,7 @@ final class SnapshotRecovery {
         }
     }
 
-    /** Copies one transaction's worth. @return false after the last */
+    /** Copies items in one transaction. Returns false at the end of the stream. */
     private boolean copySome(SnapshotFormat.Reader reader, int generation, StopSignal stop) throws Exception {
         MutableDirectBuffer key = KvEnvironment.buffer(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES);
         long copiedBytes = 0;

@@ -7,14 +7,14 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * How a {@link KvValue} lies in the environment under its {@link DataKey}. Big-endian.
+ * The LMDB encoding of a {@link KvValue}. Big-endian.
  *
  * <pre>
  *   0         8                                          12
  *   revision  CRC32C of encoded key, revision and value  value ...
  * </pre>
  *
- * <p>The checksum covers the key, so that a page that belongs elsewhere is noticed too.
+ * <p>The checksum covers the key, so that a misplaced page is detected too.
  */
 final class StoredValue {
     static final int CHECKSUM_OFFSET = 8;
@@ -29,7 +29,11 @@ final class StoredValue {
         place.putBytes(VALUE_OFFSET, bytes);
     }
 
-    /** Copies a value out of LMDB's page. @throws KvStoreException if it is not what was written under this key */
+    /**
+     * Copies a value out of LMDB's page.
+     *
+     * @throws KvStoreException if its checksum does not match
+     */
     static KvValue decode(DirectBuffer key, DirectBuffer stored) throws KvStoreException {
         int length = stored.capacity() - VALUE_OFFSET;
         if (length < 0) {

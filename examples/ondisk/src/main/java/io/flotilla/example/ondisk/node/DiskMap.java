@@ -33,22 +33,23 @@ import org.lmdbjava.SeekOp;
 import org.lmdbjava.Txn;
 
 /**
- * A map on disk (LMDB) for one state machine, together with the log index that it has come to.
+ * An LMDB map for one state machine, stored with its applied index.
  *
- * <p>Changes wait in memory until {@link #sync} writes all of them and the index in one transaction: after a crash the map is what it was at
- * some sync, and the log has the rest. The state lies in one of two databases; a snapshot is read into the other, and takes its place at once.
+ * <p>Changes are buffered until {@link #sync} commits them and the index in one transaction. After a crash, the map
+ * has the state of a sync, and the log has the rest. The state is in one of two databases; a snapshot is loaded into
+ * the other, which then replaces it atomically.
  *
- * <p>{@link #get} may be called by any thread at any time; the other methods exclude one another, as the engine's calls of a state machine do, except
- * for {@link #save}.
+ * <p>Any thread may call {@link #get} at any time. The other methods, except {@link #save}, must not run concurrently,
+ * which the engine guarantees for a state machine.
  */
 public final class DiskMap implements AutoCloseable {
-    /** Longest key in bytes, as LMDB has it. */
+    /** LMDB's limit on the key size. */
     public static final int MAX_KEY_BYTES = 511;
 
-    /** So much may wait in memory before it is written without being asked for; and so much of a snapshot is one transaction. */
+    /** Buffered changes above this size trigger a sync. It also bounds each transaction that loads a snapshot. */
     private static final long MAX_PENDING_BYTES = 16L << 20;
 
-    /** Address space, not disk. */
+    /** This reserves only address space. */
     private static final long MAP_BYTES = 64L << 30;
 
     private static final int MAX_READERS = 512;
@@ -69,22 +70,22 @@ public final class DiskMap implements AutoCloseable {
     /** One record: the number of the slot that holds the state (1 byte), and the index of the last command in it (8). */
     private final Dbi<ByteBuffer> head;
 
-    /** What is not written yet; empty for a key that was removed. */
+    /** Buffered changes; an empty value marks a deletion. */
     private final Map<ByteBuffer, Optional<byte[]>> pending = new ConcurrentHashMap<>();
 
     private final AtomicLong pendingBytes = new AtomicLong();
     private long appliedIndex;
     private long writtenIndex;
 
-    /** Prepared and not saved. */
+    /** Snapshots that are prepared but not written. */
     private final Set<Snapshot> snapshots = ConcurrentHashMap.newKeySet();
 
-    /** Read side: a lookup that touches the file. Write side: closing it. */
+    /** Read lock: a lookup in the file. Write lock: closing it. */
     private final ReentrantReadWriteLock closing = new ReentrantReadWriteLock();
 
     private boolean closed;
 
-    /** The map at one moment. */
+    /** A point-in-time view of the map. */
     public static final class Snapshot {
         private final Txn<ByteBuffer> txn;
 
@@ -102,15 +103,15 @@ public final class DiskMap implements AutoCloseable {
         head = env.openDbi("head", DbiFlags.MDB_CREATE);
         try (Txn<ByteBuffer> txn = env.txnWrite()) {
             Head found = head(txn);
-            slots.get(1 - found.slot()).drop(txn); // a snapshot that was read in part
+            slots.get(1 - found.slot()).drop(txn); // a partly loaded snapshot
             appliedIndex = found.appliedIndex();
             writtenIndex = appliedIndex;
             txn.commit();
         }
-        env.sync(true); // a killed process may have left what was found here in the cache alone
+        env.sync(true); // a killed process may have left unsynced writes in the page cache
     }
 
-    /** Opens the map in {@code directory}, which is made if need be. Nobody else has it open. Blocks for the disk. */
+    /** Opens or creates the map in {@code directory}, which no other process may have open. Blocks. */
     public static DiskMap open(Path directory) throws IOException {
         Files.createDirectories(directory);
         try {
@@ -142,7 +143,11 @@ public final class DiskMap implements AutoCloseable {
         return pendingBytes.get() > MAX_PENDING_BYTES / 2;
     }
 
-    /** What is stored under a key, or null. @throws IllegalStateException when the map is closed */
+    /**
+     * Returns the value of a key, or null.
+     *
+     * @throws IllegalStateException if the map is closed
+     */
     public byte @Nullable [] get(byte[] key) {
         requireKey(key);
         Optional<byte[]> waiting = pending.get(ByteBuffer.wrap(key));
@@ -163,12 +168,16 @@ public final class DiskMap implements AutoCloseable {
         }
     }
 
-    /** Stores a value. @throws IllegalArgumentException in words, if the key is empty or too long */
+    /**
+     * Stores a value.
+     *
+     * @throws IllegalArgumentException if the key is empty or too long
+     */
     public void put(byte[] key, byte[] value) {
         change(key, Optional.of(value));
     }
 
-    /** Removes a key, if it is there. @throws IllegalArgumentException as {@link #put} */
+    /** Deletes a key if it exists. Throws as {@link #put} does. */
     public void remove(byte[] key) {
         change(key, Optional.empty());
     }
@@ -179,20 +188,24 @@ public final class DiskMap implements AutoCloseable {
         pendingBytes.addAndGet(key.length + value.map(bytes -> bytes.length).orElse(0));
     }
 
-    /** Says that every change of the commands up to {@code index} has been made. */
+    /** Records that all commands up to {@code index} are applied. */
     public void applied(long index) {
         appliedIndex = index;
         if (pendingBytes.get() > MAX_PENDING_BYTES) {
             try {
                 sync();
             } catch (StorageFullException e) {
-                // The log, on the same disk, takes no more commands either. The engine asks for a sync again.
+                // The log shares the full disk, so it accepts no more commands either. The engine retries the sync.
                 return;
             }
         }
     }
 
-    /** Makes durable everything that was applied. @throws StorageFullException if there is no space now; nothing is lost */
+    /**
+     * Makes all applied changes durable.
+     *
+     * @throws StorageFullException if the disk is full; the changes stay buffered
+     */
     public void sync() throws StorageFullException {
         if (appliedIndex == writtenIndex) {
             return;
@@ -211,10 +224,10 @@ public final class DiskMap implements AutoCloseable {
         }
         writtenIndex = appliedIndex;
         pendingBytes.set(0);
-        pending.clear(); // after the commit: a reader finds every value in one place at least
+        pending.clear(); // after the commit, so that a reader finds every value here or in LMDB
     }
 
-    /** The map as it is now, for {@link #save}. */
+    /** Captures the current state for {@link #save}. */
     public Snapshot snapshot() throws StorageFullException {
         sync();
         Snapshot snapshot = new Snapshot(env.txnRead());
@@ -248,7 +261,7 @@ public final class DiskMap implements AutoCloseable {
         }
     }
 
-    /** Replaces everything by what {@link #save} wrote, durably; if that fails, everything is as it was. */
+    /** Replaces the state with a snapshot from {@link #save}, atomically and durably. */
     public void recover(InputStream in, StopSignal stop) throws Exception {
         DataInputStream data = new DataInputStream(new BufferedInputStream(in));
         long index = data.readLong();
@@ -276,7 +289,7 @@ public final class DiskMap implements AutoCloseable {
         pending.clear();
     }
 
-    /** Copies as much as one transaction should hold. @return false after the last pair */
+    /** Copies pairs in one transaction. Returns false at the end of the stream. */
     private static boolean copySome(DataInputStream data, Txn<ByteBuffer> txn, Dbi<ByteBuffer> slot, StopSignal stop)
             throws Exception {
         for (long copied = 0; copied < MAX_PENDING_BYTES; ) {
@@ -293,7 +306,7 @@ public final class DiskMap implements AutoCloseable {
         return true;
     }
 
-    /** Lookups throw from now on. What was not synced is not written: the log has it. */
+    /** Closes the map, after which lookups throw. Unsynced changes are dropped, because the log has them. */
     @Override
     public void close() {
         closing.writeLock().lock();
@@ -335,7 +348,7 @@ public final class DiskMap implements AutoCloseable {
     private boolean isFull(LmdbException failure) {
         return failure instanceof Env.MapFullException
                 || (failure instanceof LmdbNativeException e && FULL_CODES.contains(e.getResultCode()))
-                || directory.toFile().getUsableSpace() < FULL_BELOW_BYTES; // a write that was taken in part
+                || directory.toFile().getUsableSpace() < FULL_BELOW_BYTES; // after a short write
     }
 
     private static void requireKey(byte[] key) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One process' part: a host, and on it a replica of every group. A number that comes with each key, the hash key, chooses the group. Thread safe. */
+/** A host with a replica of every group. Each request has a hash key, which selects the group. Thread safe. */
 public final class DiskNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DiskNode.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -37,15 +37,17 @@ public final class DiskNode implements AutoCloseable {
     private final Members members;
 
     /**
-     * Who a node is, and who the others are.
+     * The identity of a node and its peers.
      *
-     * @param deployment name of all nodes together
-     * @param nodeId this node, and its replica of every group
-     * @param peers where this node and every founding one listen for the others, {@code ip:port} by node id; the same on all founders
-     * @param groups ids of the groups, in the order that hash keys choose them
-     * @param directory of all data; each node has directories of its own in it
-     * @param insecure nodes may speak plaintext between other addresses than this machine's own
-     * @param joins true for a node that is no founder: it waits until a member is asked to let it in ({@link #join})
+     * @param deployment the cluster name
+     * @param nodeId the id of this node, and of its replica in every group
+     * @param peers the Raft addresses ({@code ip:port}) of this node and the initial members, by node id; the same on
+     *     all initial members
+     * @param groups group ids, in the order in which hash keys select them
+     * @param directory the parent of each node's data directories
+     * @param insecure allows plaintext on non-loopback addresses
+     * @param joins true unless this is an initial member; the node then waits until a member adds it with {@link
+     *     #join}
      */
     public record Settings(
             String deployment,
@@ -63,7 +65,7 @@ public final class DiskNode implements AutoCloseable {
             }
         }
 
-        /** Of a founder. */
+        /** Creates the settings of an initial member. */
         public Settings(
                 String deployment,
                 long nodeId,
@@ -74,7 +76,7 @@ public final class DiskNode implements AutoCloseable {
             this(deployment, nodeId, peers, groups, directory, insecure, false);
         }
 
-        /** Its replica of a group at the first start; later ones go on with what is on record. */
+        /** Returns a replica's configuration for the first start. Later starts use the recorded one. */
         private GroupConfig replica(long group) {
             Map<Long, String> founders = new TreeMap<>();
             peers.keySet().forEach(id -> founders.put(id, nameOf(id)));
@@ -82,7 +84,7 @@ public final class DiskNode implements AutoCloseable {
         }
     }
 
-    /** Makes the state machine of a replica, whose state is in {@code directory}. */
+    /** Creates a replica's state machine, with its state in {@code directory}. */
     @FunctionalInterface
     public interface MachineMaker {
         OnDiskStateMachine<?> make(Path directory) throws IOException;
@@ -94,7 +96,11 @@ public final class DiskNode implements AutoCloseable {
         this.members = new Members(host, name, groups);
     }
 
-    /** Opens the host and starts its replicas; {@link #awaitLeaders} says when they can be used. @throws FlotillaException if that cannot be */
+    /**
+     * Opens the host and starts its replicas. Call {@link #awaitLeaders} before using them.
+     *
+     * @throws FlotillaException if it cannot start
+     */
     public static DiskNode start(Settings settings, MachineMaker machines) {
         Map<String, String> addresses = new TreeMap<>();
         settings.peers().forEach((id, address) -> addresses.put(nameOf(id), address));
@@ -120,7 +126,7 @@ public final class DiskNode implements AutoCloseable {
         return new DiskNode(host, name, settings.groups());
     }
 
-    /** A founder that was removed waits to be let in again, as one that never was a member. */
+    /** An initial member that was removed restarts as a joining replica. */
     private static void startReplica(NodeHost host, GroupConfig replica, StateMachineFactory machine) {
         try {
             host.startReplica(replica, machine);
@@ -139,7 +145,7 @@ public final class DiskNode implements AutoCloseable {
         return NAME + nodeId;
     }
 
-    /** The node of a host, by the name that the engine knows it by; 0 for an empty name. */
+    /** Converts a host id to its node id; 0 for an empty host id. */
     public static long nodeOf(String hostId) {
         return hostId.startsWith(NAME) ? Long.parseLong(hostId.substring(NAME.length())) : 0;
     }
@@ -171,9 +177,9 @@ public final class DiskNode implements AutoCloseable {
     }
 
     /**
-     * Writes. Blocks until the command is durable on a majority and applied.
+     * Proposes a command. Blocks until it is durable on a majority and applied.
      *
-     * @throws IllegalArgumentException with the state machine's words, if it refused the command: if it answered with bytes
+     * @throws IllegalArgumentException if the state machine rejected it; the result's data is the message
      * @throws FlotillaException if it may not have been applied
      */
     public void write(long hashKey, byte[] command) {
@@ -186,8 +192,8 @@ public final class DiskNode implements AutoCloseable {
     /**
      * Reads from this node's replica.
      *
-     * @param linearizable true to see every write that was acknowledged before; false for what is applied here, however old
-     * @throws FlotillaException if that cannot be
+     * @param linearizable false allows a stale result
+     * @throws FlotillaException if the read fails
      */
     public @Nullable Object read(long hashKey, Object query, boolean linearizable) {
         long group = groupOf(hashKey);
@@ -195,28 +201,28 @@ public final class DiskNode implements AutoCloseable {
     }
 
     /**
-     * Makes a node a voter of every group, once it is there and has caught up; asked again, it waits on. One that has lost its disk is replaced.
+     * Makes a node a voter of every group, once it is running and has caught up. Repeat the call to poll. A node that
+     * has lost its disk is replaced.
      *
-     * @param address where it listens for the others, {@code ip:port}
-     * @return false while that goes on by itself
-     * @throws HttpFailure if it contradicts the members that there are, or another change is under way
-     * @throws FlotillaException if some group has not begun; to be asked again
+     * @param address its Raft address, {@code ip:port}
+     * @return false while the change is in progress
+     * @throws HttpFailure if it conflicts with the membership or a pending change
+     * @throws FlotillaException if a group has not started the change; retry then
      */
     public boolean join(long nodeId, String address) {
         return members.join(nameOf(nodeId), address);
     }
 
-    /** Removes a node from every group, or withdraws that it was to join. Answers and throws as {@link #join} does. */
+    /** Removes a node from every group, or cancels its pending addition. Returns and throws as {@link #join} does. */
     public boolean remove(long nodeId) {
         return members.remove(nameOf(nodeId));
     }
 
-    /** The host and its replicas in figures. */
     public HostInfo info() {
         return host.info();
     }
 
-    /** Where each node that is known listens for the others, by node id. */
+    /** Returns the known Raft addresses by node id. */
     public Map<Long, String> addresses() {
         Map<Long, String> addresses = new TreeMap<>();
         host.addresses().forEach((name, address) -> addresses.put(nodeOf(name), address));

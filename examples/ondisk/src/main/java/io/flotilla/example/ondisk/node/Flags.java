@@ -42,7 +42,6 @@ public final class Flags {
         return flags;
     }
 
-    /** The value of a flag. */
     public String text(String name) {
         return spec.findOption(name).getValue();
     }
@@ -52,7 +51,7 @@ public final class Flags {
         return number("-" + name, text(name), lowest, highest);
     }
 
-    /** A number within {@code [lowest, highest]}; {@code what} names it in the message if it is none. */
+    /** Parses a number within {@code [lowest, highest]}. {@code what} names it in the error. */
     public static int number(String what, String text, int lowest, int highest) {
         if (text.matches("[0-9]{1,9}")) {
             int number = Integer.parseInt(text);

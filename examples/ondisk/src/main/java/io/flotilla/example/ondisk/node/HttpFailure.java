@@ -1,6 +1,6 @@
 package io.flotilla.example.ondisk.node;
 
-/** A request that is answered with an HTTP status and a reason. */
+/** Fails a request with an HTTP status and a reason. */
 public final class HttpFailure extends RuntimeException {
     private final int status;
 
@@ -9,7 +9,6 @@ public final class HttpFailure extends RuntimeException {
         this.status = status;
     }
 
-    /** The HTTP status. */
     public int status() {
         return status;
     }

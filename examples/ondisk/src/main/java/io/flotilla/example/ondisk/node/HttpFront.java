@@ -21,26 +21,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers over HTTP, on the JDK's own server. A success is {@code {"code":0,"msg":"","result":…}}; an error {@code
- * {"code":…,"msg":"…","outcome":"not_applied"}} with the HTTP status as code; the outcome is {@code unknown} when a write may still take effect.
+ * An HTTP server on the JDK's implementation. A success is {@code {"code":0,"msg":"","result":…}}. An error is {@code
+ * {"code":…,"msg":"…","outcome":"not_applied"}} with the HTTP status as code; the outcome is {@code unknown} if a
+ * write may still take effect.
  */
 public final class HttpFront implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpFront.class);
 
-    /** Longest body in bytes. */
     static final int MAX_BODY_BYTES = 1 << 20;
 
     private static final int THREADS = 64;
     private static final Gson JSON = new GsonBuilder().disableHtmlEscaping().create();
 
     static {
-        // The server takes its limits from here alone. Whoever sets one on the command line keeps it.
+        // The JDK's server reads its limits only from system properties. Values from the command line take precedence.
         Map.of(
-                        "sun.net.httpserver.maxReqTime", "20", // seconds for a request to arrive
-                        "sun.net.httpserver.maxRspTime", "40", // and for its answer
+                        "sun.net.httpserver.maxReqTime", "20", // seconds to receive a request
+                        "sun.net.httpserver.maxRspTime", "40", // seconds to send a response
                         "sun.net.httpserver.nodelay", "true",
                         "sun.net.httpserver.drainAmount",
-                                String.valueOf(16L << 20), // of a body that is refused, so that its sender reads why
+                                String.valueOf(16L << 20), // drains a rejected body, so that the client can read the error
                         "jdk.httpserver.maxConnections", "1000")
                 .forEach((name, value) -> System.setProperty(name, System.getProperty(name, value)));
     }
@@ -49,15 +49,15 @@ public final class HttpFront implements AutoCloseable {
     private final ExecutorService threads = Executors.newFixedThreadPool(THREADS, task -> new Thread(task, "http"));
     private final Map<String, Route> routes;
 
-    /** Answers a request with what becomes the JSON of {@code result}. May block. */
+    /** Handles a request, and returns the value of {@code result}. May block. */
     @FunctionalInterface
     public interface Route {
-        /** @throws IllegalArgumentException, answered with status 400 */
+        /** @throws IllegalArgumentException to respond with status 400 */
         @Nullable
         Object answer(HttpRequest request);
     }
 
-    /** A result that says how far something is that goes on: answered with status 202. */
+    /** The progress of an unfinished operation, sent with status 202. */
     public record Accepted(Object result) {}
 
     private HttpFront(HttpServer server, Map<String, Route> routes) {
@@ -69,9 +69,9 @@ public final class HttpFront implements AutoCloseable {
     }
 
     /**
-     * Begins to listen.
+     * Starts to listen.
      *
-     * @param port 0 for any free one
+     * @param port 0 selects a free port
      * @param routes by method and path, as in {@code "GET /mraft/key"}
      */
     public static HttpFront start(String ip, int port, Map<String, Route> routes) throws IOException {
@@ -85,7 +85,7 @@ public final class HttpFront implements AutoCloseable {
         }
     }
 
-    /** The port that it listens on. */
+    /** Returns the bound port. */
     public int port() {
         return server.getAddress().getPort();
     }

@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a route is asked: the query's parameters, and a body. What is wrong with them is an {@link HttpFailure} of status 400. */
-@SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+/** The query parameters and body of a request. Invalid input throws an {@link HttpFailure} with status 400. */
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record HttpRequest(Map<String, String> parameters, byte[] body) {
     static HttpRequest of(@Nullable String rawQuery, byte[] body) {
         Map<String, String> parameters = new HashMap<>();
@@ -22,7 +22,7 @@ public record HttpRequest(Map<String, String> parameters, byte[] body) {
         return new HttpRequest(parameters, body);
     }
 
-    /** A parameter that must be there, and not be empty. */
+    /** Returns a required, non-empty parameter. */
     public String text(String name) {
         String value = parameters.getOrDefault(name, "");
         if (value.isEmpty()) {
@@ -31,7 +31,7 @@ public record HttpRequest(Map<String, String> parameters, byte[] body) {
         return value;
     }
 
-    /** A parameter that must be an unsigned number of 64 bits. */
+    /** Returns a required unsigned 64-bit parameter. */
     public long unsigned(String name) {
         String text = text(name);
         try {
@@ -39,12 +39,11 @@ public record HttpRequest(Map<String, String> parameters, byte[] body) {
                 return Long.parseUnsignedLong(text);
             }
         } catch (NumberFormatException e) {
-            // said below
+            // reported below
         }
         throw new HttpFailure(400, name + " must be a number within 0..18446744073709551615, not \"" + text + "\"");
     }
 
-    /** True if a parameter is {@code true}. */
     public boolean isTrue(String name) {
         return "true".equals(parameters.get(name));
     }
@@ -56,7 +55,7 @@ public record HttpRequest(Map<String, String> parameters, byte[] body) {
                 return decoded;
             }
         } catch (IllegalArgumentException e) {
-            // said below
+            // reported below
         }
         throw new HttpFailure(400, "\"" + text + "\" in the query is not percent-encoded UTF-8");
     }

@@ -18,8 +18,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a node a voter of every group, or a member of none. All groups change at once, and go on by themselves: to ask again is to wait on. Each
- * answer is true when the change is done, and false while it goes on. Blocks, for six seconds at most. Thread safe.
+ * Adds a node to every group, or removes it. All groups start the change together and finish it on their own;
+ * repeating a call polls it. Each call returns whether the change is done, and blocks for at most six seconds. Thread
+ * safe.
  */
 final class Members {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -31,7 +32,7 @@ final class Members {
     private final String ownName;
     private final List<Long> groups;
 
-    /** What is asked of one group. */
+    /** Starts the change in one group. */
     @FunctionalInterface
     private interface Change {
         CompletableFuture<Membership> begin(long group);
@@ -44,11 +45,11 @@ final class Members {
     }
 
     /**
-     * Makes a node a voter of every group, once it is there and has caught up.
+     * Makes a node a voter of every group, once it is running and has caught up.
      *
-     * @param address where it listens for the others, {@code ip:port}
-     * @throws HttpFailure if it contradicts the members that there are
-     * @throws FlotillaException if some group has not begun; to be asked again
+     * @param address its Raft address, {@code ip:port}
+     * @throws HttpFailure if it conflicts with the membership
+     * @throws FlotillaException if a group has not started the change; retry then
      */
     boolean join(String name, String address) {
         SortedMap<Long, Membership> now = memberships();
@@ -76,10 +77,10 @@ final class Members {
     }
 
     /**
-     * Removes a node from every group, or withdraws that it was to join.
+     * Removes a node from every group, or cancels its pending addition.
      *
-     * @throws HttpFailure if nobody knows it, or a group would lose its last voter
-     * @throws FlotillaException if some group has not begun; to be asked again
+     * @throws HttpFailure if the node is unknown, or a group would lose its last voter
+     * @throws FlotillaException if a group has not started the change; retry then
      */
     boolean remove(String name) {
         if (name.equals(ownName) && groups.stream().map(host::info).allMatch(Members::isRemoved)) {
@@ -163,7 +164,7 @@ final class Members {
         return member.hostId().equals(name);
     }
 
-    /** True for a replica that takes no part any more: what it knows of the members is old. */
+    /** A removed replica's view of the membership is stale. */
     private static boolean isRemoved(GroupInfo group) {
         return group.role().equals("removed");
     }

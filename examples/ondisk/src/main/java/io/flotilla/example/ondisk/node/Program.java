@@ -5,31 +5,31 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
-/** The frame of a {@code main}: what goes wrong is said in words. */
+/** Runs a {@code main} method, and turns its failures into a message and an exit code. */
 public final class Program {
     private static final int EXIT_FAILED = 1;
     private static final int EXIT_ARGUMENTS = 2;
 
-    /** What a program does with its arguments. */
+    /** The body of a program. */
     @FunctionalInterface
     public interface Task {
-        /** @throws IllegalArgumentException in words, if the arguments cannot be used */
+        /** @throws IllegalArgumentException if the arguments are invalid */
         void run(List<String> arguments) throws IOException, InterruptedException;
     }
 
     /** Starts a server. */
     @FunctionalInterface
     public interface Start {
-        /** Answers what is closed when the process is told to stop. Throws as {@link Task#run} does. */
+        /** Returns the server to close at shutdown. Throws as {@link Task#run} does. */
         AutoCloseable start(List<String> arguments) throws IOException, InterruptedException;
     }
 
     private Program() {}
 
     /**
-     * Runs a program. Exits with 2 if its arguments cannot be used, and with 1 if it fails with good ones.
+     * Runs a program. Exits with 2 for invalid arguments, and with 1 for other failures.
      *
-     * @param usage printed for {@code -help}, and beside what is wrong with the arguments
+     * @param usage printed for {@code -help} and after an argument error
      */
     public static void run(String[] arguments, String usage, Task task) {
         List<String> all = List.of(arguments);

@@ -16,7 +16,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Adds 0 to 9 to one counter at once, each at the next of the given nodes, and then reads it: 45 more than before. */
+/** Concurrently adds 0 to 9 to one counter, rotating through the nodes, and then reads it. It grows by 45. */
 public final class CounterClient {
     private static final int ADDITIONS = 10;
     private static final String COUNTER = "key=simple_4&hashKey=123";
@@ -37,7 +37,11 @@ public final class CounterClient {
         });
     }
 
-    /** The answer to the read at the end. @throws IOException if an addition failed */
+    /**
+     * Returns the response to the final read.
+     *
+     * @throws IOException if an addition failed
+     */
     static String run(List<String> nodes) throws IOException, InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(ADDITIONS);
         try {
@@ -58,7 +62,7 @@ public final class CounterClient {
         return ask("GET", nodes.get(0), COUNTER);
     }
 
-    /** Asks again while the node cannot serve, as long as it says that nothing was applied: otherwise a number might be added twice. */
+    /** Retries only if the outcome is not_applied. Otherwise a number could be added twice. */
     private static String ask(String method, String node, String query) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + node + "/msimpleraft/key?" + query))
                 .method(method, HttpRequest.BodyPublishers.noBody())

@@ -17,8 +17,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counters, on disk. A state machine of this kind keeps its state itself, and with it the index of the last command in the state; both change
- * together. The engine asks for the index at the start, and gives the commands behind it again.
+ * On-disk counters. An on-disk state machine persists its state atomically with the index of the last applied command.
+ * At startup, the engine reads that index and replays the later commands.
  */
 final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
     private static final Gson JSON = new Gson();
@@ -26,7 +26,7 @@ final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
     /** Key to decimal text. */
     private final DiskMap counters;
 
-    /** What a command says, in JSON: add {@code val}, which is unsigned, to the counter {@code key}. */
+    /** A JSON command that adds the unsigned {@code val} to the counter {@code key}. */
     record Add(@Nullable String key, String val) {
         byte[] encode() {
             return JSON.toJson(this).getBytes(UTF_8);
@@ -37,7 +37,7 @@ final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
         counters = DiskMap.open(directory);
     }
 
-    /** Where the state has come to: the engine goes on behind it. */
+    /** Returns the applied index, after which the engine resumes. */
     @Override
     public long open(StopSignal stop) {
         return counters.appliedIndex();
@@ -55,8 +55,8 @@ final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
     }
 
     /**
-     * Applies commands. Every replica must come to the same state and the same results, so they may depend on nothing but the commands. A command that
-     * makes no sense is in the log all the same: it gets a result that says so. An exception would end this replica's part in its group.
+     * Applies commands. The state and results must be deterministic, so they may depend only on the commands. An
+     * invalid command is already in the log, so it gets an error result; an exception would quarantine this replica.
      */
     @Override
     public void update(CommandBatch batch) {
@@ -77,7 +77,7 @@ final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
             throw new IllegalArgumentException("key and val are required");
         }
         byte[] key = command.key().getBytes(UTF_8);
-        byte[] before = counters.get(key); // sees what earlier commands of the batch did
+        byte[] before = counters.get(key); // sees the earlier commands of the batch
         long old = before == null ? 0 : Long.parseUnsignedLong(new String(before, UTF_8));
         long sum = old + Long.parseUnsignedLong(command.val());
         if (Long.compareUnsigned(sum, old) < 0) {
@@ -86,32 +86,34 @@ final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
         counters.put(key, Long.toUnsignedString(sum).getBytes(UTF_8));
     }
 
-    /** Answers a counter's text, or null. Any thread, beside everything else, also after closing: then it throws. */
+    /** Returns a counter in decimal, or null. Any thread may call it at any time; after closing, it throws. */
     @Override
     public @Nullable String lookup(Object query) {
         byte[] found = counters.get(((String) query).getBytes(UTF_8));
         return found == null ? null : new String(found, UTF_8);
     }
 
-    /** Makes durable what was applied. The engine asks from time to time; until then the log keeps the commands. */
+    /**
+     * Makes applied commands durable. The engine calls it periodically, and keeps the commands in the log until then.
+     */
     @Override
     public void sync() throws StorageFullException {
         counters.sync();
     }
 
-    /** Holds the state of this moment, quickly: updates wait. */
+    /** Captures the current state. It must be quick, because updates wait. */
     @Override
     public DiskMap.Snapshot prepareSnapshot() throws StorageFullException {
         return counters.snapshot();
     }
 
-    /** Streams that state to a replica that lags, while updates go on. */
+    /** Streams the captured state to a lagging replica, while updates continue. */
     @Override
     public void saveSnapshot(DiskMap.Snapshot context, OutputStream out, StopSignal stop) throws Exception {
         counters.save(context, out, stop);
     }
 
-    /** The other end of the stream: all or nothing, and durable. */
+    /** Installs a snapshot atomically and durably. */
     @Override
     public void recoverFromSnapshot(InputStream in, StopSignal stop) throws Exception {
         counters.recover(in, stop);

@@ -33,7 +33,7 @@ public final class SimpleOnDisk implements AutoCloseable {
         this.http = http;
     }
 
-    /** Serves until the process is told to stop. */
+    /** Serves until SIGTERM or SIGINT. */
     public static void main(String[] arguments) {
         Program.serve(arguments, USAGE, all -> {
             Flags flags = Flags.parse(
@@ -68,7 +68,7 @@ public final class SimpleOnDisk implements AutoCloseable {
     /**
      * Starts a node; requests fail until their group has a leader.
      *
-     * @param port of HTTP; 0 for any free one
+     * @param port the HTTP port; 0 selects a free one
      */
     static SimpleOnDisk start(DiskNode.Settings settings, String ip, int port) throws IOException {
         DiskNode node = DiskNode.start(settings, CounterMachine::new);
@@ -100,7 +100,6 @@ public final class SimpleOnDisk implements AutoCloseable {
                         });
     }
 
-    /** The port that HTTP is served on. */
     int port() {
         return http.port();
     }

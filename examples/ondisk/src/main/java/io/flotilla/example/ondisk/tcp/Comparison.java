@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
-/** Runs both clients as mraft's published runs did, measures what a flush of this disk takes, and prints a Markdown table of all. */
+/**
+ * Runs both clients with the settings of mraft's published runs, measures this disk's fsync latency, and prints a
+ * Markdown table.
+ */
 public final class Comparison {
     private static final String USAGE = "directory plainServer raftServer raftServer raftServer";
     private static final int ARGUMENTS = 5;
@@ -22,7 +25,7 @@ public final class Comparison {
 
     private Comparison() {}
 
-    /** The arguments: a directory on the servers' disk, and where the servers are, {@code host:port}. */
+    /** The arguments are a directory on the servers' disk, then the servers' addresses as {@code host:port}. */
     public static void main(String[] arguments) {
         Program.run(arguments, USAGE, all -> {
             if (all.size() != ARGUMENTS) {
@@ -91,7 +94,7 @@ public final class Comparison {
         return String.format(Locale.ROOT, value < 100 ? "%.1f µs" : "%,.0f µs", value);
     }
 
-    /** How long it takes to write some bytes over the same place of a file and to flush them, in ns. */
+    /** Measures overwriting and syncing one block of a file, in nanoseconds. */
     private static Histogram flushes(Path directory) throws IOException {
         Path file = directory.resolve("flushes");
         Histogram times = new Histogram(3);

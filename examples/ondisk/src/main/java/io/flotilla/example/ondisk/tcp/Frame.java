@@ -7,14 +7,18 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/** {@code [length u64 little-endian][bytes]}, both ways. */
+/** The framing of requests and responses: {@code [length u64 little-endian][bytes]}. */
 final class Frame {
-    /** Longest frame, without its length. */
+    /** Maximum frame size, excluding the length prefix. */
     static final int MAX_BYTES = 1 << 20;
 
     private Frame() {}
 
-    /** Reads a frame; null if the stream ends before it. @throws IOException in words, if the stream ends within it or its length cannot be */
+    /**
+     * Reads a frame; null at the end of the stream.
+     *
+     * @throws IOException if the frame is truncated or its length is out of range
+     */
     static byte @Nullable [] read(DataInputStream in) throws IOException {
         byte[] header = in.readNBytes(Long.BYTES);
         if (header.length == 0) {

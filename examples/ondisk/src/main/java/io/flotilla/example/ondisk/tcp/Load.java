@@ -10,12 +10,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** How much a client asks: every one of {@code threads} has {@code connections}, and each of those sends {@code requests}. */
+/** A client's load: each of {@code threads} has {@code connections}, and each connection sends {@code requests}. */
 record Load(int threads, int connections, int requests) {
     private static final int MOST = 200;
     private static final int MOST_REQUESTS = 1_000_000;
 
-    /** A connection's part. */
+    /** The work of one connection. */
     @FunctionalInterface
     interface Part {
         void run(Socket socket, int connection) throws IOException;
@@ -32,7 +32,10 @@ record Load(int threads, int connections, int requests) {
         return (long) threads * connections * requests;
     }
 
-    /** Opens all connections, that of thread {@code i} to server {@code i} modulo their number; then runs their parts at once. @return how long these took, in ns */
+    /**
+     * Opens all connections, spreading the threads over the servers, and then runs them concurrently. Returns the
+     * elapsed nanoseconds.
+     */
     long run(List<String> servers, Part part) throws IOException, InterruptedException {
         List<Socket> sockets = new ArrayList<>();
         ExecutorService pool = Executors.newFixedThreadPool(threads * connections);

@@ -6,15 +6,15 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * What a frame holds between the Raft client and server: {@code [length u32 little-endian][command][payload]}. The payload of an answer
- * begins with {@code '1'}, or with {@code '0'} and then a reason.
+ * The content of a frame between the Raft client and server: {@code [length u32 little-endian][command][payload]}. A
+ * response's payload starts with {@code '1'}, or with {@code '0'} and a reason.
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+@SuppressWarnings("ArrayRecordComponent") // never compared
 record Message(String command, byte[] payload) {
     static final char OK = '1';
     static final char FAILED = '0';
 
-    /** @throws IllegalArgumentException in words, if the frame holds something else */
+    /** @throws IllegalArgumentException if the frame is malformed */
     static Message decode(byte[] frame) {
         ByteBuffer buffer = ByteBuffer.wrap(frame).order(ByteOrder.LITTLE_ENDIAN);
         int length = buffer.remaining() < Integer.BYTES ? -1 : buffer.getInt();
@@ -37,7 +37,7 @@ record Message(String command, byte[] payload) {
                 .array();
     }
 
-    /** The answer to this message. */
+    /** Creates the response to this message. */
     Message answer(char sign, byte[] body) {
         return new Message(
                 command,

@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Sends attributes to the plain server without waiting for the answers in between, and says how long one took on average. */
+/** Pipelines attributes to the plain server, and prints the mean time per request. */
 public final class PlainClient {
     private static final String USAGE = """
             [-server 127.0.0.1:25701] [-threads 1] [-connections 1] [-requests 1]
@@ -28,7 +28,6 @@ public final class PlainClient {
 
     private PlainClient() {}
 
-    /** Runs once, and prints what came of it. */
     public static void main(String[] arguments) {
         Program.run(arguments, USAGE, all -> {
             Flags flags = Flags.parse(
@@ -38,7 +37,7 @@ public final class PlainClient {
         });
     }
 
-    /** @return µs for one request, of all that were sent */
+    /** Returns the elapsed microseconds per request, over all connections. */
     static double run(String server, Load load) throws IOException, InterruptedException {
         List<RaftAttribute> attributes = new RandomAttributes(1).next(Math.min(DIFFERENT, load.requests()));
         long ns = load.run(List.of(server), (socket, connection) -> exchange(socket, attributes, load.requests()));

@@ -9,14 +9,16 @@ import io.flotilla.example.ondisk.thrift.RaftAttribute;
 import java.io.IOException;
 import java.time.Duration;
 
-/** The base line: reads attributes, keeps nothing, and answers {@code done}, or why a frame holds none. */
+/**
+ * The baseline without Raft. It decodes and discards attributes, and responds with {@code done} or the decoding error.
+ */
 public final class PlainServer {
     private static final String USAGE = "[port, 25701 by default]";
     private static final int MAX_PORT = 65_535;
 
     private PlainServer() {}
 
-    /** Serves until the process is told to stop. */
+    /** Serves until SIGTERM or SIGINT. */
     public static void main(String[] arguments) {
         Program.serve(arguments, USAGE, all -> {
             String port = all.isEmpty() ? "25701" : all.get(0);

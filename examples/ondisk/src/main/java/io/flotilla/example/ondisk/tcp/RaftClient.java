@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** Writes attributes to the Raft servers, each connection one after another, and says how long the writes took. */
+/** Writes attributes to the Raft servers, one at a time on each connection, and prints the latencies. */
 public final class RaftClient {
     private static final String SERVERS = "127.0.0.1:25700,127.0.0.1:25800,127.0.0.1:25900";
     private static final String USAGE = "[-servers " + SERVERS + """
@@ -31,9 +31,9 @@ public final class RaftClient {
     private RaftClient() {}
 
     /**
-     * What came of a run.
+     * The result of a run.
      *
-     * @param times of every write, in ns
+     * @param times write latencies in nanoseconds
      */
     record Outcome(Load load, long ns, long errors, Histogram times) {
         double microsecondsAt(double percentile) {
@@ -41,7 +41,6 @@ public final class RaftClient {
         }
     }
 
-    /** Runs once, and prints what came of it. */
     public static void main(String[] arguments) {
         Program.run(arguments, USAGE, all -> {
             Flags flags = Flags.parse(

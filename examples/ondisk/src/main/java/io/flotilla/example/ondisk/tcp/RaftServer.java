@@ -35,7 +35,7 @@ public final class RaftServer implements AutoCloseable {
         this.server = new TcpServer(port, TcpServer.DEADLINE, this::answer);
     }
 
-    /** Serves until the process is told to stop. */
+    /** Serves until SIGTERM or SIGINT. */
     public static void main(String[] arguments) {
         Program.serve(arguments, USAGE, all -> {
             if (all.size() < 2 || all.size() > 3) {

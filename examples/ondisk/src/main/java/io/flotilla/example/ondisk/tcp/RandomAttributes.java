@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Attributes of about 2 KB in Thrift; the same ones for the same seed, but for their time. */
+/** Generates attributes of about 2 KB in Thrift. The seed fixes everything but their timestamps. */
 final class RandomAttributes {
     private static final String CHARACTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
     private static final int NAME_LENGTH = 20;

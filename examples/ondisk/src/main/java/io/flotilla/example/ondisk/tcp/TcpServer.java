@@ -16,11 +16,17 @@ import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers frames, one after another, with a thread for each connection. One that sends no whole frame, or does not take its answer, in time is closed. */
+/**
+ * Serves frames in order, with a thread per connection. It closes a connection that is too slow to send a frame or to
+ * read a response.
+ */
 final class TcpServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpServer.class);
 
-    /** For a frame to arrive, idle time included, and for its answer to be taken: more than a busy machine keeps a client waiting. */
+    /**
+     * The timeout for receiving a frame, including idle time, and for sending its response. It exceeds the delays of a
+     * busy machine.
+     */
     static final Duration DEADLINE = Duration.ofSeconds(20);
 
     private static final int MAX_CONNECTIONS = 200;
@@ -32,9 +38,9 @@ final class TcpServer implements AutoCloseable {
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
 
     /**
-     * Listens on a port of the loopback address; 0 for any free one.
+     * Listens on a loopback port; 0 selects a free one.
      *
-     * @param answers may block, is called by many threads, and does not throw
+     * @param answers the handler; it may block, must be thread safe and must not throw
      */
     TcpServer(int port, Duration deadline, UnaryOperator<byte[]> answers) throws IOException {
         this.deadlineNs = deadline.toNanos();
@@ -97,7 +103,7 @@ final class TcpServer implements AutoCloseable {
     private final class Connection {
         private final Socket socket;
 
-        /** Since when the client is waited for; 0 while it is not. */
+        /** When the server started to wait for the client; 0 while it handles a frame. */
         private volatile long waitingSinceNs = System.nanoTime();
 
         Connection(Socket socket) {

@@ -34,7 +34,7 @@ final class Call<T extends @Nullable Object> {
     int attempts;
     volatile long sentNs;
 
-    /** Made by the client itself: it gets one attempt, and its delay is not held against the node. */
+    /** Whether the client made this call itself. It gets one attempt, and a delay does not mark the node as slow. */
     boolean auxiliary;
 
     /** Whether this attempt was reported as slow. */

@@ -107,7 +107,7 @@ final class Connection {
             Socket open = connect();
             DataOutputStream out = new DataOutputStream(new BufferedOutputStream(open.getOutputStream(), BUFFER_BYTES));
             DataInputStream in = new DataInputStream(new BufferedInputStream(open.getInputStream(), BUFFER_BYTES));
-            // A node of an earlier release refuses this call, and answers in order instead.
+            // A node of release 0.2 or earlier refuses this call, and then replies in order.
             writeFrame(out, "pipeline", 0, new KeyValue.pipeline_args());
             out.flush();
             var unused = readFrame(in);

@@ -178,7 +178,7 @@ final class Dispatcher {
                     if (failure != null
                             && failure.getCause() instanceof KeyValueException refusal
                             && !refusal.isRetryable()) {
-                        stale = false; // an earlier release lacks the call
+                        stale = false; // release 0.2 or earlier lacks the call
                     }
                 });
         send(call, connectionTo(node));

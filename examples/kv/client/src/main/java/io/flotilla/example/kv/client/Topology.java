@@ -8,8 +8,8 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the client knows about the nodes and leaders. A node that is cut off reports only itself, so one answer never
- * removes the other nodes, and an answer with fewer leaders does not replace a recent one. Thread safe.
+ * The client's view of the nodes and leaders. An isolated node reports only itself, so one response never removes the
+ * other nodes, and a response with fewer leaders does not replace a recent one. Thread safe.
  */
 final class Topology {
     /** After this long, any answer replaces the current one. */
@@ -57,7 +57,7 @@ final class Topology {
         return byGroup.get((int) (crc.getValue() % byGroup.size()));
     }
 
-    /** Takes one node's answer. Returns false if another node should be asked soon, because this one may be cut off. */
+    /** Merges one node's response. Returns false if that node may be isolated, so another should be queried soon. */
     synchronized boolean update(List<String> nodes, List<String> byGroup, long nowNs) {
         boolean complete = led(byGroup) == byGroup.size() && nodes.size() >= live.size();
         if (led(byGroup) >= led(leaders) || nowNs - adoptedNs > TRUST_NS) {
