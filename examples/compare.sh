@@ -54,7 +54,7 @@ all_rows() { awk -F'|' '!/^#/ && NF > 1 { gsub(/ /, "", $1); print $1 }' "$rows_
 
 other_kind="not of this kind"
 
-# Why a system cannot run this row; nothing if it can.
+# Prints why a system cannot run this row; nothing if it can.
 unfit() {
   local system=$1 workload=$2
   case $workload:$system in
@@ -78,7 +78,7 @@ unfit() {
   esac
 }
 
-# Idle groups are looked at after a while in all systems: what is measured then is rest, and not its beginning.
+# All systems get the same warm-up for idle groups, so that the steady state is measured.
 idle_warmup=$warmup
 
 # True once a node answers at $1; false after a minute.
@@ -91,7 +91,7 @@ answers() {
   return 1
 }
 
-# Three nodes of a key-value store under the load of kvload.sh: puts, puts from the first second on, or reads of what was put before.
+# Runs kvload.sh against three nodes: puts, puts without a warm-up, or reads of earlier puts.
 run_kv() {
   local system=$1 op=${2#kv-} data=$module/target/kv from=$native_warmup for=$seconds addresses members n pids=()
   rm -rf "$data"
@@ -114,7 +114,7 @@ run_kv() {
     start) op=put from=0 for=12 ;;
     get | stale) "${load[@]}" -op=put -w=0 -s=3 >&2 ;;
   esac
-  # Under the names that the table knows.
+  # Renames the fields to those that the table uses.
   "${load[@]}" "-op=$op" "-w=$from" "-s=$for" \
     | sed -E 's/^\{(.*"p50_ms":([0-9]+)(\.([0-9]{1,3}))?[^0-9].*"per_s":([0-9]+).*)/{"ops_per_s":\5,"p50_us":\2.\4e3,\1/' || true
   kill "${pids[@]}"
@@ -169,7 +169,7 @@ label() {
   esac
 }
 
-# One run of one system: its JSON line, marked with row, run and system. A run that prints none is said and left out.
+# Prints the JSON line of one run, tagged with row, run and system. A run without output is reported and skipped.
 measure() {
   local row=$1 run=$2 system=$3 line
   local -a what

@@ -64,7 +64,7 @@ public final class Benchmark {
                 return false;
             }
             if (options.workload == Workload.IDLE) {
-                rest(cluster);
+                measureIdle(cluster);
                 putMemory();
                 return Leaders.await(cluster, options.groups, 0);
             }
@@ -84,7 +84,7 @@ public final class Benchmark {
     }
 
     /** Measures idle groups. Per-request figures are null. */
-    private void rest(Cluster cluster) throws InterruptedException {
+    private void measureIdle(Cluster cluster) throws InterruptedException {
         // Reading the counters visits every group and makes work for the JIT compiler, so it is part of the warm-up.
         long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
         Thread.sleep(warmupMs * 3 / 4);
@@ -137,11 +137,11 @@ public final class Benchmark {
                 .put("sessions", options.sessions)
                 .put("metrics", options.metrics)
                 .put("lease", options.lease);
-        putSurroundings(line);
+        putEnvironment(line);
     }
 
     /** Adds the JDK, CPU and operating system to the result. */
-    static void putSurroundings(JsonLine line) {
+    static void putEnvironment(JsonLine line) {
         line.put("jdk", System.getProperty("java.vendor") + " " + System.getProperty("java.version"))
                 .put("cores", Runtime.getRuntime().availableProcessors())
                 .put("cpu", cpuModel())

@@ -77,9 +77,9 @@ final class Cluster implements Target, AutoCloseable {
      * @param settings adjusts the default configuration of each group
      */
     void startGroups(int first, int count, UnaryOperator<GroupConfig> settings, StateMachineFactory factory) {
-        Map<Long, String> founders = new TreeMap<>();
+        Map<Long, String> initialMembers = new TreeMap<>();
         for (int i = 0; i < REPLICAS; i++) {
-            founders.put(i + 1L, hostId(i));
+            initialMembers.put(i + 1L, hostId(i));
         }
         List<CompletableFuture<Void>> started = new ArrayList<>();
         for (int i = 0; i < REPLICAS; i++) {
@@ -89,7 +89,8 @@ final class Cluster implements Target, AutoCloseable {
                     () -> {
                         for (int g = first; g < first + count; g++) {
                             host.startReplica(
-                                    settings.apply(GroupConfig.founding(groupId(g), replicaId, founders)), factory);
+                                    settings.apply(GroupConfig.founding(groupId(g), replicaId, initialMembers)),
+                                    factory);
                         }
                     },
                     task -> new Thread(task, "start-" + replicaId).start()));

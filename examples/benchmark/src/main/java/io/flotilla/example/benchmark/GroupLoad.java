@@ -10,7 +10,7 @@ final class GroupLoad {
     private static final int SEQUENCE_BYTES = 8;
 
     /** The counts of one replica, written by the thread that completes its requests. */
-    private static final class Answers {
+    private static final class Counts {
         /** Requests completed since the load began. */
         private long completed;
         /** Requests completed in the measured interval. */
@@ -20,15 +20,15 @@ final class GroupLoad {
     private final int number;
     private final int payloadBytes;
     private final AtomicLong sequence = new AtomicLong();
-    private final Answers[] answers = new Answers[Target.REPLICAS];
+    private final Counts[] counts = new Counts[Target.REPLICAS];
     private volatile int leader;
 
     GroupLoad(int number, int payloadBytes, int leader) {
         this.number = number;
         this.payloadBytes = payloadBytes;
         this.leader = leader;
-        for (int i = 0; i < answers.length; i++) {
-            answers[i] = new Answers();
+        for (int i = 0; i < counts.length; i++) {
+            counts[i] = new Counts();
         }
     }
 
@@ -41,12 +41,12 @@ final class GroupLoad {
         return leader;
     }
 
-    void forgetLeader() {
+    void clearLeader() {
         leader = -1;
     }
 
     /** Sets the leader, and returns whether it changed. */
-    boolean learnLeader(int replica) {
+    boolean updateLeader(int replica) {
         boolean changed = leader != replica;
         leader = replica;
         return changed;
@@ -63,7 +63,7 @@ final class GroupLoad {
     }
 
     void completed(int replica, boolean measured) {
-        Answers mine = answers[replica];
+        Counts mine = counts[replica];
         mine.completed++;
         mine.measured += measured ? 1 : 0;
     }
@@ -71,7 +71,7 @@ final class GroupLoad {
     /** Requests completed since the load began. Exact once the load has ended. */
     long completed() {
         long sum = 0;
-        for (Answers each : answers) {
+        for (Counts each : counts) {
             sum += each.completed;
         }
         return sum;
@@ -80,7 +80,7 @@ final class GroupLoad {
     /** Requests of the measured interval. Exact once the load has ended. */
     long measured() {
         long sum = 0;
-        for (Answers each : answers) {
+        for (Counts each : counts) {
             sum += each.measured;
         }
         return sum;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class Load implements AutoCloseable {
     private static final int RETRY_MS = 20;
     /** All leaders are refreshed after this many timer ticks, even without errors. */
-    private static final int LEADERS_TURNS = 25;
+    private static final int LEADER_REFRESH_TICKS = 25;
 
     private static final int RAMP_STEP_MS = 100;
 
@@ -155,8 +155,8 @@ final class Load implements AutoCloseable {
             for (long turn = 1; !stopped; turn++) {
                 Thread.sleep(RETRY_MS);
                 unpark();
-                if (turn % LEADERS_TURNS == 0) {
-                    learnLeaders();
+                if (turn % LEADER_REFRESH_TICKS == 0) {
+                    refreshLeaders();
                 }
             }
         } catch (InterruptedException e) {
@@ -173,21 +173,21 @@ final class Load implements AutoCloseable {
                 return;
             }
             if (slot.group().leader() < 0) {
-                learnLeader(slot.group());
+                refreshLeader(slot.group());
             }
             slot.issue();
         }
     }
 
-    private void learnLeaders() {
+    private void refreshLeaders() {
         for (GroupLoad group : groups) {
-            learnLeader(group);
+            refreshLeader(group);
         }
     }
 
-    private void learnLeader(GroupLoad group) {
+    private void refreshLeader(GroupLoad group) {
         int leader = target.leader(group.number());
-        if (leader >= 0 && group.learnLeader(leader)) {
+        if (leader >= 0 && group.updateLeader(leader)) {
             leaderChanges.incrementAndGet();
         }
     }

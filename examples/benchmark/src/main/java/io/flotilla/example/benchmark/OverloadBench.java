@@ -68,7 +68,7 @@ public final class OverloadBench {
 
     private boolean run() throws InterruptedException {
         Directories.makeEmpty(directory);
-        Benchmark.putSurroundings(line.put("workload", "overload").put("groups", groups));
+        Benchmark.putEnvironment(line.put("workload", "overload").put("groups", groups));
         try (Cluster cluster = Cluster.open(directory, Target.REPLICAS, engine, wiring)) {
             cluster.startGroups(0, groups, UnaryOperator.identity(), cluster.inMemory());
             require(Leaders.await(cluster, groups, TIMEOUT_MS), "not every group has a leader");

@@ -48,7 +48,7 @@ public final class SaveBench {
             }
             for (long done = 0; done < TimeUnit.SECONDS.toMillis(options.seconds); done += TURN_MS) {
                 for (SaveRun run : runs) {
-                    run.turn(TURN_MS);
+                    run.measureSlice(TURN_MS);
                 }
             }
             for (int i = 0; i < runs.size(); i++) {

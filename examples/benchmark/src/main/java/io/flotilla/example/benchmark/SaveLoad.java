@@ -22,7 +22,7 @@ public final class SaveLoad {
 
     /** The last index of each group in a written batch. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Said(int firstGroup, long[] lastIndexes) {}
+    private record WrittenBatch(int firstGroup, long[] lastIndexes) {}
 
     private final int groups;
     private final int entries;
@@ -31,9 +31,9 @@ public final class SaveLoad {
     private final long[] nextIndex;
 
     /** The index up to which each group is compacted. */
-    private final long[] givenUp;
+    private final long[] compactedTo;
 
-    private final ArrayDeque<Said> said = new ArrayDeque<>();
+    private final ArrayDeque<WrittenBatch> written = new ArrayDeque<>();
     private final EntryBlockBuilder builder = new EntryBlockBuilder();
     private final WriteBatch batch = new WriteBatch();
     private int turn;
@@ -54,7 +54,7 @@ public final class SaveLoad {
             payload[i] = (byte) (i * 31);
         }
         nextIndex = new long[groups];
-        givenUp = new long[groups];
+        compactedTo = new long[groups];
         Arrays.fill(nextIndex, 1);
     }
 
@@ -63,7 +63,7 @@ public final class SaveLoad {
         batch.clear();
         writeId++;
         int active = Math.min(groups, entries);
-        giveUp();
+        compactOldest();
         long[] lastIndexes = new long[active];
         List<LogWrite> writes = new ArrayList<>(active);
         int firstGroup = turn;
@@ -75,7 +75,7 @@ public final class SaveLoad {
         }
         turn = (firstGroup + active) % groups;
         if (kept > 0) {
-            said.add(new Said(firstGroup, lastIndexes));
+            written.add(new WrittenBatch(firstGroup, lastIndexes));
         }
         batch.writes().addAll(writes);
         return batch;
@@ -86,13 +86,13 @@ public final class SaveLoad {
         return (long) entries * payload.length;
     }
 
-    private void giveUp() {
-        if (kept == 0 || said.size() < kept) {
+    private void compactOldest() {
+        if (kept == 0 || written.size() < kept) {
             return;
         }
-        Said oldest = said.remove();
+        WrittenBatch oldest = written.remove();
         for (int i = 0; i < oldest.lastIndexes.length; i++) {
-            givenUp[(oldest.firstGroup + i) % groups] = oldest.lastIndexes[i];
+            compactedTo[(oldest.firstGroup + i) % groups] = oldest.lastIndexes[i];
         }
     }
 
@@ -104,6 +104,6 @@ public final class SaveLoad {
         long commit = nextIndex[group] - 1;
         nextIndex[group] += count;
         ReplicaKey key = new ReplicaKey(group + 1L, REPLICA);
-        return new LogWrite(key, GROUP_UID, writeId, null, commit, List.of(block), givenUp[group]);
+        return new LogWrite(key, GROUP_UID, writeId, null, commit, List.of(block), compactedTo[group]);
     }
 }

@@ -44,7 +44,7 @@ final class SaveRun implements AutoCloseable {
     }
 
     /** Writes and measures batches for one time slice. */
-    void turn(long millis) throws LogDbException {
+    void measureSlice(long millis) throws LogDbException {
         Meter before = Meter.read(directory);
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         while (System.nanoTime() - end < 0) {

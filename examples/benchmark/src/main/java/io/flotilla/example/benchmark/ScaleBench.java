@@ -66,7 +66,7 @@ public final class ScaleBench {
 
     private boolean run() throws InterruptedException {
         Directories.makeEmpty(directory);
-        Benchmark.putSurroundings(line.put("workload", "scale").put("idle_groups", idleGroups));
+        Benchmark.putEnvironment(line.put("workload", "scale").put("idle_groups", idleGroups));
         try {
             firstStart();
             restartAndFail();

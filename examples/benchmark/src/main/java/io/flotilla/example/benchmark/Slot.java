@@ -76,7 +76,7 @@ final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
             return true;
         }
         load.failed(error);
-        group.forgetLeader();
+        group.clearLeader();
         load.park(this);
         return false;
     }

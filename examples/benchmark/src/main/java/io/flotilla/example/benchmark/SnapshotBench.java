@@ -29,7 +29,7 @@ public final class SnapshotBench {
             e.printStackTrace();
             line.put("failed", e.toString());
         } finally {
-            Benchmark.putSurroundings(line);
+            Benchmark.putEnvironment(line);
             System.out.println(line);
             System.out.flush();
             Directories.remove(options.directory);

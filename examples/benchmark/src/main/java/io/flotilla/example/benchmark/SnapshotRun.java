@@ -28,14 +28,14 @@ final class SnapshotRun {
     /** The extra host joins the groups that have a large state. */
     static final int HOSTS = Target.REPLICAS + 1;
 
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final long LEADERS_MS = 120_000;
     /** The ramp-up before a measurement, unless the warm-up is shorter. */
     private static final long SETTLE_MS = 1000;
 
     private static final long STOP_MS = 15_000;
     private static final int POLL_MS = 5;
-    private static final long REST_MS = 300;
+    private static final long QUIET_PERIOD_MS = 300;
     private static final double P99 = 99;
 
     /** The activity during which writes are measured. */
@@ -75,7 +75,7 @@ final class SnapshotRun {
                 .put("snapshot_after", options.snapshotAfter)
                 .put("payload", options.payloadBytes)
                 .put("window", options.window);
-        cluster.startGroups(0, groups, SnapshotRun::neverSaved, cluster.inMemory());
+        cluster.startGroups(0, groups, SnapshotRun::withoutSnapshots, cluster.inMemory());
         cluster.startGroups(
                 groups,
                 groups,
@@ -84,7 +84,7 @@ final class SnapshotRun {
         int others = 2 * groups;
         cluster.startGroups(others, options.others, UnaryOperator.identity(), cluster.onDisk(options.directory));
         int firstLarge = others + options.others;
-        cluster.startGroups(firstLarge, 2, SnapshotRun::neverSaved, large);
+        cluster.startGroups(firstLarge, 2, SnapshotRun::withoutSnapshots, large);
         int all = firstLarge + 2;
         if (!Leaders.await(cluster, all, LEADERS_MS) || Leaders.spread(cluster, all, LEADERS_MS) > 0) {
             line.put("failed", "not every group has its leader");
@@ -101,7 +101,7 @@ final class SnapshotRun {
         return stuck == 0;
     }
 
-    private static GroupConfig neverSaved(GroupConfig group) {
+    private static GroupConfig withoutSnapshots(GroupConfig group) {
         return group.withSnapshotAfter(Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
@@ -112,9 +112,9 @@ final class SnapshotRun {
         Writes with = new Writes();
         long[] tookNs = new long[1];
         measure(with, others, options.others, () -> {
-            long begun = System.nanoTime();
+            long startNs = System.nanoTime();
             join(group);
-            tookNs[0] = System.nanoTime() - begun;
+            tookNs[0] = System.nanoTime() - startNs;
         });
         line.put("stream_s", tookNs[0] / 1e9);
         putRatio("stream", without, with);
@@ -135,7 +135,7 @@ final class SnapshotRun {
         Writes with = new Writes();
         long[] made = new long[1];
         for (int turn = 0; turn < options.turns; turn++) {
-            awaitRest();
+            awaitNoSnapshots();
             measure(without, 0, groups, this::measuredSeconds);
             measure(with, groups, groups, () -> {
                 long before = snapshots();
@@ -205,8 +205,8 @@ final class SnapshotRun {
     private void prepare(int group) throws InterruptedException {
         long id = Cluster.groupId(group);
         NodeHost leader = cluster.host(cluster.leader(group));
-        leader.propose(id, LargeMachine.command(stateBytes), PATIENCE).join();
-        leader.snapshot(id, PATIENCE).join();
+        leader.propose(id, LargeMachine.command(stateBytes), TIMEOUT).join();
+        leader.snapshot(id, TIMEOUT).join();
         while (leader.info(id).firstIndex() == 1) {
             Thread.sleep(POLL_MS);
         }
@@ -218,21 +218,20 @@ final class SnapshotRun {
         NodeHost joining = cluster.host(HOSTS - 1);
         joining.startReplica(GroupConfig.joining(id), large);
         cluster.host(0)
-                .addMember(id, Cluster.hostId(HOSTS - 1), joining.localAddress(), PATIENCE)
+                .addMember(id, Cluster.hostId(HOSTS - 1), joining.localAddress(), TIMEOUT)
                 .join();
-        joining.ready(id, PATIENCE).join();
-        if (!Long.valueOf(stateBytes)
-                .equals(joining.read(id, "length", PATIENCE).join())) {
+        joining.ready(id, TIMEOUT).join();
+        if (!Long.valueOf(stateBytes).equals(joining.read(id, "length", TIMEOUT).join())) {
             throw new IllegalStateException("the new member lacks the state: " + joining.info(id));
         }
     }
 
     /** Waits until no host is taking snapshots. */
-    private void awaitRest() throws InterruptedException {
+    private void awaitNoSnapshots() throws InterruptedException {
         long before = -1;
         for (long now = snapshots(); now != before; now = snapshots()) {
             before = now;
-            Thread.sleep(REST_MS);
+            Thread.sleep(QUIET_PERIOD_MS);
         }
     }
 

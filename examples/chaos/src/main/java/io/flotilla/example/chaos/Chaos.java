@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
  * always a JSON object with {@code good} and, on failure, the reason in {@code wrong}.
  */
 public final class Chaos {
-    private static final int EXIT_WRONG = 1;
+    private static final int EXIT_FAILED = 1;
     private static final int EXIT_USAGE = 2;
 
     private final ChaosOptions options;
@@ -51,7 +51,7 @@ public final class Chaos {
         try {
             code = run(ChaosOptions.parse(List.of(arguments)), console);
         } catch (IllegalArgumentException e) {
-            code = cannotBegin(console, String.valueOf(e.getMessage()));
+            code = failToStart(console, String.valueOf(e.getMessage()));
         }
         System.exit(code);
     }
@@ -63,17 +63,17 @@ public final class Chaos {
             Path base = Files.createDirectories(options.directory.toAbsolutePath());
             chaos = new Chaos(options, Files.createTempDirectory(base, "run-"), console);
         } catch (IOException e) {
-            return cannotBegin(console, "cannot start: " + e);
+            return failToStart(console, "cannot start: " + e);
         }
         Runtime.getRuntime().addShutdownHook(new Thread(chaos::interrupted, "clean-up")); // Ctrl-C
-        return chaos.run() ? 0 : EXIT_WRONG;
+        return chaos.run() ? 0 : EXIT_FAILED;
     }
 
     /** Prints the reason to standard error, and its first line in the final JSON line. */
-    private static int cannotBegin(Console console, String why) {
+    private static int failToStart(Console console, String why) {
         System.err.println(why);
         Verdict verdict = new Verdict();
-        verdict.wrong(why.lines().findFirst().orElse(""));
+        verdict.addFailure(why.lines().findFirst().orElse(""));
         console.end(verdict.lastLine(null));
         return EXIT_USAGE;
     }
@@ -85,15 +85,15 @@ public final class Chaos {
     boolean run() {
         Verdict verdict = verdict();
         try {
-            play(verdict);
+            runScenario(verdict);
         } catch (IOException | MalformedHistoryException e) {
-            verdict.wrong(e);
+            verdict.addFailure(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            verdict.wrong("the run was interrupted");
+            verdict.addFailure("the run was interrupted");
         } catch (RuntimeException | Error e) {
             e.printStackTrace(); // a bug in the harness, or it ran out of disk or memory
-            verdict.wrong("the test harness failed: " + e);
+            verdict.addFailure("the test harness failed: " + e);
         }
         conclude(verdict);
         return verdict.isGood();
@@ -102,15 +102,15 @@ public final class Chaos {
     /** The shutdown hook. It has no effect if the run has already finished. */
     private void interrupted() {
         Verdict verdict = verdict();
-        verdict.wrong("the run was interrupted before its end");
+        verdict.addFailure("the run was interrupted before its end");
         conclude(verdict);
     }
 
     private Verdict verdict() {
         Verdict verdict = new Verdict();
-        verdict.figure("seconds", (long) options.seconds);
-        verdict.figure("seed", options.seed);
-        verdict.figure("nodes", (long) options.nodes());
+        verdict.put("seconds", (long) options.seconds);
+        verdict.put("seed", options.seed);
+        verdict.put("nodes", (long) options.nodes());
         return verdict;
     }
 
@@ -118,19 +118,19 @@ public final class Chaos {
         boolean good = verdict.isGood();
         deployment.close(!good);
         if (!good) {
-            console.say("FAILED: " + verdict.words());
-            console.say("Node data, logs and the client history are kept in " + directory);
+            console.print("FAILED: " + verdict.describe());
+            console.print("Node data, logs and the client history are kept in " + directory);
         }
         console.end(verdict.lastLine(good ? null : directory));
     }
 
-    private void play(Verdict verdict) throws IOException, InterruptedException, MalformedHistoryException {
-        console.say("Starting " + options.nodes() + " nodes behind proxies; seed " + options.seed);
+    private void runScenario(Verdict verdict) throws IOException, InterruptedException, MalformedHistoryException {
+        console.print("Starting " + options.nodes() + " nodes behind proxies; seed " + options.seed);
         deployment.start();
-        console.say("Every group has a leader. Injecting faults under load for " + options.seconds + " s:");
+        console.print("Every group has a leader. Injecting faults under load for " + options.seconds + " s:");
         try (Recorder recorder = new Recorder(history)) {
             Workload workload = new Workload(deployment, recorder, options.seed);
-            Nemesis nemesis = new Nemesis(deployment, faults(), options.seed, console::say);
+            Nemesis nemesis = new Nemesis(deployment, faults(), options.seed, console::print);
             ServiceWatch watch = new ServiceWatch(deployment);
             if (options.operator()) {
                 watch.start();
@@ -138,10 +138,11 @@ public final class Chaos {
             workload.start();
             try {
                 nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds));
-                console.say("All faults are healed. Reading every key on every node.");
+                console.print("All faults are healed. Reading every key on every node.");
             } catch (Fault.Violation | IOException e) {
-                verdict.wrong(e);
-                console.say("Fault injection stopped early: " + verdict.words() + ". Reading every key on every node.");
+                verdict.addFailure(e);
+                console.print(
+                        "Fault injection stopped early: " + verdict.describe() + ". Reading every key on every node.");
             }
             workload.stop();
             watch.finish(verdict);
@@ -150,7 +151,7 @@ public final class Chaos {
             if (options.sabotage) {
                 Sabotage.changeOneAnswer(history);
             }
-            judge(verdict, recorder, workload, nemesis, lost);
+            checkResults(verdict, recorder, workload, nemesis, lost);
         }
     }
 
@@ -163,39 +164,39 @@ public final class Chaos {
         return options.replicas() == 0 ? Faults.all() : Faults.duringMoves();
     }
 
-    private void judge(Verdict verdict, Recorder recorder, Workload workload, Nemesis nemesis, int lost)
+    private void checkResults(Verdict verdict, Recorder recorder, Workload workload, Nemesis nemesis, int lost)
             throws IOException, MalformedHistoryException {
         Map<String, Object> operations = new LinkedHashMap<>();
         operations.put("ok", recorder.count(EventType.OK));
         operations.put("fail", recorder.count(EventType.FAIL));
         operations.put("info", recorder.count(EventType.INFO));
-        verdict.figure("operations", operations);
-        verdict.figure("faults", nemesis.counts());
-        verdict.figure("skipped", nemesis.refused());
-        verdict.figure("longest_unavailable_ms", recorder.longestUnavailableMs());
-        verdict.figure("lost", (long) lost);
-        console.say(recorder.count(EventType.OK) + " operations succeeded, " + recorder.count(EventType.FAIL)
+        verdict.put("operations", operations);
+        verdict.put("faults", nemesis.counts());
+        verdict.put("skipped", nemesis.skipped());
+        verdict.put("longest_unavailable_ms", recorder.longestUnavailableMs());
+        verdict.put("lost", (long) lost);
+        console.print(recorder.count(EventType.OK) + " operations succeeded, " + recorder.count(EventType.FAIL)
                 + " were rejected, " + recorder.count(EventType.INFO)
                 + " have an unknown outcome. Longest unavailability of a key: " + recorder.longestUnavailableMs()
                 + " ms.");
-        console.say(
-                "Faults: " + nemesis.counts() + (nemesis.refused().isEmpty() ? "" : "; SKIPPED: " + nemesis.refused()));
-        console.say(lost + " of " + workload.acknowledgedOnce()
+        console.print(
+                "Faults: " + nemesis.counts() + (nemesis.skipped().isEmpty() ? "" : "; SKIPPED: " + nemesis.skipped()));
+        console.print(lost + " of " + workload.acknowledgedOnce()
                 + " keys that were written once and acknowledged are missing or cannot be read.");
         if (lost > 0) {
-            verdict.wrong(lost + " acknowledged keys are missing or cannot be read");
+            verdict.addFailure(lost + " acknowledged keys are missing or cannot be read");
         }
         Explanation explanation;
         try (InputStream in = Files.newInputStream(history)) {
             explanation =
                     new LinearizabilityChecker().check(HistoryReader.read(in)).explanation();
         }
-        verdict.figure("linearizable", explanation == null);
+        verdict.put("linearizable", explanation == null);
         if (explanation == null) {
-            console.say("The history is linearizable.");
+            console.print("The history is linearizable.");
         } else {
-            console.say(explanation.toString().stripTrailing());
-            verdict.wrong("the history is not linearizable");
+            console.print(explanation.toString().stripTrailing());
+            verdict.addFailure("the history is not linearizable");
         }
     }
 }

@@ -47,7 +47,7 @@ final class Client implements AutoCloseable {
         EventType type = EventType.INFO;
         String found = null;
         try {
-            NodeClient.Reply reply = ask(nodes.get(node), function, key, value);
+            NodeClient.Reply reply = send(nodes.get(node), function, key, value);
             boolean absent = function == Function.READ && reply.status() == NOT_FOUND;
             if (reply.status() == OK || absent) {
                 type = EventType.OK;
@@ -95,7 +95,7 @@ final class Client implements AutoCloseable {
         nodes.forEach(NodeClient::close);
     }
 
-    private static NodeClient.Reply ask(NodeClient node, Function function, String key, @Nullable String value)
+    private static NodeClient.Reply send(NodeClient node, Function function, String key, @Nullable String value)
             throws IOException {
         return switch (function) {
             case READ -> node.get(key);

@@ -13,7 +13,7 @@ final class Console {
         this.out = out;
     }
 
-    synchronized void say(String text) {
+    synchronized void print(String text) {
         if (!ended) {
             out.println(text);
         }

@@ -68,7 +68,7 @@ public final class Deployment {
                 }
                 members.add(name(j) + "=127.0.0.1:" + (i == j ? ports.get(j) : proxy));
             }
-            Path place = i == size - 1 && disk.refusal().isEmpty() ? directory.resolve("small-disk") : directory;
+            Path place = i == size - 1 && disk.mountFailure().isEmpty() ? directory.resolve("small-disk") : directory;
             nodes.add(new NodeProcess(
                             name(i), ports.get(size + i), ports.get(i), place, String.join(",", members), GROUPS)
                     .unadvertised()
@@ -138,7 +138,7 @@ public final class Deployment {
     }
 
     /** Cuts both directions between two nodes. */
-    public void part(int a, int b) {
+    public void partition(int a, int b) {
         links[a][b].cut();
         links[b][a].cut();
     }
@@ -160,12 +160,12 @@ public final class Deployment {
     }
 
     /** Returns the path, on the same file system, to which a node's data is moved during a wipe. */
-    public Path aside(int index) {
+    public Path savedDataDir(int index) {
         return nodes.get(index).dataDir().resolveSibling(name(index) + "-aside");
     }
 
     /** Returns the path, on the same file system, that keeps the data of a wiped node as evidence. */
-    public Path wiped(int index) {
+    public Path wipedDataDir(int index) {
         return nodes.get(index).dataDir().resolveSibling(name(index) + "-wiped");
     }
 

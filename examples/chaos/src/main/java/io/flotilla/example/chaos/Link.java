@@ -97,7 +97,7 @@ public final class Link implements AutoCloseable {
         Socket far = new Socket();
         open.add(far);
         try {
-            awaitPassage();
+            awaitNotCut();
             near.setTcpNoDelay(true);
             far.setTcpNoDelay(true);
             far.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target), CONNECT_TIMEOUT_MS);
@@ -118,7 +118,7 @@ public final class Link implements AutoCloseable {
                 if (delay > 0) {
                     LockSupport.parkNanos(delay);
                 }
-                awaitPassage();
+                awaitNotCut();
                 if (reset && count > 1) {
                     out.write(buffer, 0, count / 2);
                     from.setSoLinger(true, 0);
@@ -134,7 +134,7 @@ public final class Link implements AutoCloseable {
         }
     }
 
-    private void awaitPassage() throws IOException {
+    private void awaitNotCut() throws IOException {
         while (cut) {
             if (closed) {
                 throw new IOException("the link is closed");

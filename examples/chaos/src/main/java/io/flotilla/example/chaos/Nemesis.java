@@ -21,20 +21,20 @@ final class Nemesis {
     private static final int SHORTEST_MS = 1_000;
     private static final int LONGEST_MS = 5_000;
     private static final int RECOVER_PERCENT = 60;
-    private static final long MOST_PAUSE_MS = 2_000;
+    private static final long MAX_PAUSE_MS = 2_000;
 
     private final Deployment deployment;
     private final List<Fault> faults;
     private final Random random;
-    private final Consumer<String> say;
+    private final Consumer<String> log;
     private final Map<String, Long> counts = new TreeMap<>();
-    private final Map<String, String> refused = new TreeMap<>();
+    private final Map<String, String> skipped = new TreeMap<>();
 
-    Nemesis(Deployment deployment, List<Fault> faults, long seed, Consumer<String> say) {
+    Nemesis(Deployment deployment, List<Fault> faults, long seed, Consumer<String> log) {
         this.deployment = deployment;
         this.faults = faults;
         this.random = new Random(seed);
-        this.say = say;
+        this.log = log;
     }
 
     /**
@@ -51,11 +51,11 @@ final class Nemesis {
                 Collections.shuffle(round, random);
             }
             Fault fault = round.remove(0);
-            String refusal = fault.refusal(deployment);
+            String refusal = fault.skipReason(deployment);
             if (refusal.isEmpty()) {
-                happen(fault, untilNs);
-            } else if (refused.putIfAbsent(fault.kind(), refusal) == null) {
-                say.accept("SKIPPED " + fault.kind() + ": " + refusal);
+                inject(fault, untilNs);
+            } else if (skipped.putIfAbsent(fault.kind(), refusal) == null) {
+                log.accept("SKIPPED " + fault.kind() + ": " + refusal);
             }
         }
         deployment.heal();
@@ -68,19 +68,19 @@ final class Nemesis {
     }
 
     /** Returns the kinds that this machine does not support, with the reason. */
-    Map<String, String> refused() {
-        return refused;
+    Map<String, String> skipped() {
+        return skipped;
     }
 
-    private void happen(Fault fault, long untilNs) throws IOException, Fault.Violation {
-        String what = fault.begin(deployment, random);
+    private void inject(Fault fault, long untilNs) throws IOException, Fault.Violation {
+        String what = fault.inject(deployment, random);
         int lasts = SHORTEST_MS + random.nextInt(LONGEST_MS - SHORTEST_MS);
-        say.accept("  " + what + ", for " + lasts + " ms");
+        log.accept("  " + what + ", for " + lasts + " ms");
         counts.merge(fault.kind(), 1L, Long::sum);
         pause(lasts);
-        fault.end(deployment);
+        fault.heal(deployment);
         boolean recover = random.nextInt(100) < RECOVER_PERCENT;
-        long pause = (long) (MOST_PAUSE_MS * random.nextDouble());
+        long pause = (long) (MAX_PAUSE_MS * random.nextDouble());
         if (recover && System.nanoTime() - untilNs < 0) {
             deployment.awaitReady();
         }

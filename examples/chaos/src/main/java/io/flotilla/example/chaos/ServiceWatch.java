@@ -83,7 +83,7 @@ final class ServiceWatch {
         for (Thread thread : threads) {
             thread.join();
         }
-        violations.values().forEach(verdict::wrong);
+        violations.values().forEach(verdict::addFailure);
         long deadlineNs = System.nanoTime() + RECOVERY_NS;
         for (int i = 0; i < deployment.size(); i++) {
             for (int group = 0; group < Deployment.GROUPS; group++) {
@@ -93,7 +93,7 @@ final class ServiceWatch {
                     failure = write(deployment.node(i), group);
                 }
                 if (failure != null) {
-                    verdict.wrong("group " + group + " takes no write through "
+                    verdict.addFailure("group " + group + " takes no write through "
                             + deployment.node(i).id() + ": " + failure);
                 }
             }

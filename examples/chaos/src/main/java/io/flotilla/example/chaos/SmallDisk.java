@@ -15,17 +15,18 @@ public final class SmallDisk implements AutoCloseable {
     private static final String FILLER = "filler";
 
     private final Path directory;
-    private final String refusal;
+    private final String mountFailure;
 
-    /** Tries to mount the file system, and creates the directory if needed. {@link #refusal} reports a failure. */
+    /** Tries to mount the file system, and creates the directory if needed. {@link #mountFailure} reports a failure. */
     SmallDisk(Path directory) throws IOException {
         this.directory = Files.createDirectories(directory);
-        refusal = run("mount", "-t", "tmpfs", "-o", "size=" + SIZE_MB + "m", "flotilla-chaos", directory.toString());
+        mountFailure =
+                run("mount", "-t", "tmpfs", "-o", "size=" + SIZE_MB + "m", "flotilla-chaos", directory.toString());
     }
 
     /** Returns why the file system could not be mounted; empty if it is mounted. */
-    public String refusal() {
-        return refusal;
+    public String mountFailure() {
+        return mountFailure;
     }
 
     /** Fills all free space. */
@@ -49,7 +50,7 @@ public final class SmallDisk implements AutoCloseable {
     /** Unmounts the file system. The node must have exited. */
     @Override
     public void close() {
-        if (refusal.isEmpty()) {
+        if (mountFailure.isEmpty()) {
             String problem = run("umount", directory.toString());
             if (!problem.isEmpty()) {
                 System.err.println("cannot unmount " + directory + ": " + problem);
@@ -62,7 +63,7 @@ public final class SmallDisk implements AutoCloseable {
      * exited. If copying fails, it stays mounted and the error goes to standard error.
      */
     void closeAndKeep() {
-        if (!refusal.isEmpty()) {
+        if (!mountFailure.isEmpty()) {
             return; // a plain directory
         }
         Path copy = directory.resolveSibling(directory.getFileName() + "-copy");

@@ -10,31 +10,31 @@ import org.jspecify.annotations.Nullable;
 
 /** The result of a run so far. It passes until a failure is added. Used by one thread. */
 final class Verdict {
-    private final List<String> wrong = new ArrayList<>();
-    private final Map<String, Object> figures = new LinkedHashMap<>();
+    private final List<String> failures = new ArrayList<>();
+    private final Map<String, Object> fields = new LinkedHashMap<>();
 
-    void wrong(String what) {
-        wrong.add(what);
+    void addFailure(String what) {
+        failures.add(what);
     }
 
     /** Adds an exception as a failure. A file system error includes its type, because its message is only a path. */
-    void wrong(Exception e) {
+    void addFailure(Exception e) {
         String message = e.getMessage();
-        wrong(message == null || e instanceof FileSystemException ? e.toString() : message);
+        addFailure(message == null || e instanceof FileSystemException ? e.toString() : message);
     }
 
     /** Adds a field to the final line. Fields keep their order. */
-    void figure(String name, Object value) {
-        figures.put(name, value);
+    void put(String name, Object value) {
+        fields.put(name, value);
     }
 
     boolean isGood() {
-        return wrong.isEmpty();
+        return failures.isEmpty();
     }
 
     /** Returns all failures; empty if there are none. */
-    String words() {
-        return String.join("; ", wrong);
+    String describe() {
+        return String.join("; ", failures);
     }
 
     /**
@@ -46,12 +46,12 @@ final class Verdict {
         Map<String, Object> line = new LinkedHashMap<>();
         line.put("good", isGood());
         if (!isGood()) {
-            line.put("wrong", words());
+            line.put("wrong", describe());
         }
         if (kept != null) {
             line.put("kept", kept.toString());
         }
-        line.putAll(figures);
+        line.putAll(fields);
         return line;
     }
 }

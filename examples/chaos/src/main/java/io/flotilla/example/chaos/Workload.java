@@ -122,7 +122,7 @@ final class Workload {
                 int node = random.nextInt(deployment.size());
                 String value = "c" + number + "-" + written++;
                 boolean once = random.nextInt(100) < ONCE_PERCENT;
-                boolean good = once ? writeOnce(client, node, "once-" + value) : any(client, node, value, random);
+                boolean good = once ? writeOnce(client, node, "once-" + value) : runRandom(client, node, value, random);
                 pause(good, random);
             }
         }
@@ -136,7 +136,7 @@ final class Workload {
                 List<BatchClient.Step> steps = new ArrayList<>();
                 int firstKey = random.nextInt(KEYS);
                 for (int i = random.nextInt(3); i >= 0; i--) {
-                    Function function = draw(random);
+                    Function function = randomFunction(random);
                     String value = function == Function.WRITE ? "c" + firstProcess + "-" + written++ : null;
                     steps.add(new BatchClient.Step(function, key((firstKey + i) % KEYS), value));
                 }
@@ -157,8 +157,8 @@ final class Workload {
         return acknowledged;
     }
 
-    private static boolean any(Client client, int node, String value, Random random) {
-        Function function = draw(random);
+    private static boolean runRandom(Client client, int node, String value, Random random) {
+        Function function = randomFunction(random);
         String key = key(random.nextInt(KEYS));
         if (function == Function.WRITE && random.nextInt(100) < CAS_PERCENT_OF_WRITES) {
             return client.compareAndSet(node, key, value);
@@ -166,7 +166,7 @@ final class Workload {
         return client.run(node, function, key, function == Function.WRITE ? value : null) == EventType.OK;
     }
 
-    private static Function draw(Random random) {
+    private static Function randomFunction(Random random) {
         int drawn = random.nextInt(100);
         return drawn < WRITE_PERCENT
                 ? Function.WRITE

@@ -68,11 +68,11 @@ class EvidenceTest {
     void allThatIsWrongIsInTheLastLineAndNothingIsSaidAfterIt() {
         Verdict verdict = new Verdict();
         assertThat(verdict.lastLine(null)).isEqualTo(Map.of("good", true));
-        verdict.figure("lost", 2L);
-        verdict.wrong("2 acknowledged keys are missing");
-        verdict.wrong(new IOException("node n1 is not ready"));
+        verdict.put("lost", 2L);
+        verdict.addFailure("2 acknowledged keys are missing");
+        verdict.addFailure(new IOException("node n1 is not ready"));
         console.end(verdict.lastLine(null));
-        console.say("too late");
+        console.print("too late");
         console.end(new Verdict().lastLine(null));
         assertThat(said.toString(UTF_8).lines())
                 .containsExactly(

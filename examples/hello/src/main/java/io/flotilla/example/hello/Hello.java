@@ -38,15 +38,15 @@ public final class Hello {
     }
 
     static NodeHost start(long replica, Path directory, Map<String, String> addresses) {
-        Map<Long, String> founders = Map.of(1L, "a", 2L, "b", 3L, "c");
-        String name = founders.getOrDefault(replica, "");
+        Map<Long, String> members = Map.of(1L, "a", 2L, "b", 3L, "c");
+        String name = members.getOrDefault(replica, "");
         var transport = NettyTransport.factory(NettyTransportConfig.loopback());
         NodeHost host = NodeHost.open(NodeHostConfig.builder("hello", name, directory, LmdbLogDb.factory(), transport)
                 .listenAddress(addresses.getOrDefault(name, ""))
                 .addresses(addresses)
                 .build());
         var machine = StateMachineFactory.inMemory((group, id) -> new Greetings());
-        host.startReplica(GroupConfig.founding(1, replica, founders), machine);
+        host.startReplica(GroupConfig.founding(1, replica, members), machine);
         return host;
     }
 }

@@ -70,7 +70,7 @@ public final class KvNode implements AutoCloseable {
 
     private KvNode(KvConfig given, Duration joinTimeout) throws KvStoreException, IOException {
         KvConfig config = complete(given, joinTimeout);
-        boolean joins = config.join() != null && !config.isFounder() && !config.hasJoined();
+        boolean joins = config.join() != null && !config.isInitialMember() && !config.hasJoined();
         try {
             AccessControl access = AccessControl.of(config.clients().authFile(), config.deployment());
             KvMetrics metrics = opened(new KvMetrics(config.hostId()));
@@ -125,9 +125,9 @@ public final class KvNode implements AutoCloseable {
                 Joining.verify(given);
                 return given;
             }
-            return given.isStranger() ? Joining.introduce(given, joinTimeout) : given;
+            return given.needsClusterInfo() ? Joining.fetchClusterInfo(given, joinTimeout) : given;
         }
-        if (given.hasJoined() || !given.isStranger()) {
+        if (given.hasJoined() || !given.needsClusterInfo()) {
             return given;
         }
         SeedDiscovery discovery = new SeedDiscovery(given);

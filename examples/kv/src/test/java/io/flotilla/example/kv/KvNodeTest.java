@@ -69,7 +69,7 @@ class KvNodeTest {
     @Test
     void aRehearsalRunsANodeAndEndsIt() throws Exception {
         Path data = directory.resolve("rehearsal");
-        Rehearsal.main(new String[] {data.toString()});
+        CdsTrainingRun.main(new String[] {data.toString()});
 
         assertThat(data.resolve("kv")).isDirectory();
     }

@@ -66,19 +66,19 @@ public final class OnDisk implements AutoCloseable {
     }
 
     private static DiskNode.Settings settings(Flags flags) {
-        Map<Long, String> founders = new TreeMap<>();
+        Map<Long, String> initialMembers = new TreeMap<>();
         for (String peer : flags.text("peers").split(",", -1)) {
             int node = Flags.number("a node of -peers", peer.strip(), FIRST_NODE, LAST_NODE);
             if (!JOINING.contains(node)) {
-                founders.put((long) node, address(flags, node));
+                initialMembers.put((long) node, address(flags, node));
             }
         }
         int node = flags.number("node", FIRST_NODE, LAST_NODE);
-        boolean joins = founders.putIfAbsent((long) node, address(flags, node)) == null;
+        boolean joins = initialMembers.putIfAbsent((long) node, address(flags, node)) == null;
         return new DiskNode.Settings(
                 "ondisk",
                 node,
-                founders,
+                initialMembers,
                 GROUPS,
                 Path.of(flags.text("dir")),
                 Boolean.parseBoolean(flags.text("insecure")),
@@ -117,7 +117,8 @@ public final class OnDisk implements AutoCloseable {
     private static Map<String, HttpFront.Route> routes(OnDiskRaft raft) {
         return Map.of(
                 "GET /mraft/info", request -> info(raft.info(), raft.addresses()),
-                "GET /mraft/metrics", request -> new Gson().toJson(raft.metrics()), // a string, as mraft's clients expect
+                "GET /mraft/metrics",
+                        request -> new Gson().toJson(raft.metrics()), // a string, as mraft's clients expect
                 "GET /mraft/key", request -> get(raft, request),
                 "POST /mraft/key",
                         request -> {

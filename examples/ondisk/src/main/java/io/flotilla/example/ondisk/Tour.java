@@ -33,21 +33,21 @@ public final class Tour {
                 throw new IllegalArgumentException("which nodes?");
             }
             Tour tour = new Tour(all);
-            tour.ask("POST", "/mraft/key", ADA);
-            tour.ask("GET", KEY + "&sync=true", "");
-            tour.ask("DELETE", "/mraft/key", "{\"AttrID\":1815,\"AttrName\":\"Ada\"}");
-            tour.ask("GET", KEY + "&sync=true", "");
-            tour.ask("GET", "/mraft/info", "");
-            tour.ask("GET", "/mraft/metrics", "");
-            tour.ask(
+            tour.send("POST", "/mraft/key", ADA);
+            tour.send("GET", KEY + "&sync=true", "");
+            tour.send("DELETE", "/mraft/key", "{\"AttrID\":1815,\"AttrName\":\"Ada\"}");
+            tour.send("GET", KEY + "&sync=true", "");
+            tour.send("GET", "/mraft/info", "");
+            tour.send("GET", "/mraft/metrics", "");
+            tour.send(
                     "GET",
                     "/mraft/join?nodeID=10003&nodeAddr=127.0.0.1:11003",
                     ""); // that node is not running, so the change stays pending
-            tour.ask("GET", "/mraft/del?nodeID=10003", "");
+            tour.send("GET", "/mraft/del?nodeID=10003", "");
         });
     }
 
-    private void ask(String method, String target, String body) throws IOException, InterruptedException {
+    private void send(String method, String target, String body) throws IOException, InterruptedException {
         URI uri = URI.create("http://" + nodes.get(next++ % nodes.size()) + target);
         HttpRequest request = HttpRequest.newBuilder(uri)
                 .method(method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))

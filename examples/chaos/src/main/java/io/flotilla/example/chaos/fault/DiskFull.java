@@ -17,12 +17,12 @@ final class DiskFull implements Fault {
     }
 
     @Override
-    public String refusal(Deployment deployment) {
-        return deployment.disk().refusal();
+    public String skipReason(Deployment deployment) {
+        return deployment.disk().mountFailure();
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) throws IOException {
+    public String inject(Deployment deployment, Random random) throws IOException {
         int victim = deployment.size() - 1;
         deployment.disk().fill();
         boolean restarted = random.nextBoolean();
@@ -35,11 +35,11 @@ final class DiskFull implements Fault {
     }
 
     @Override
-    public void end(Deployment deployment) throws IOException {
+    public void heal(Deployment deployment) throws IOException {
         NodeProcess node = deployment.node(deployment.size() - 1);
         deployment.disk().free();
         node.kill();
-        node.awaitGone();
+        node.awaitExit();
         deployment.start(node);
     }
 }

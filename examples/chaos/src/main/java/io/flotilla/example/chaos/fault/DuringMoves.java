@@ -25,12 +25,12 @@ record DuringMoves(Fault fault) implements Fault {
     }
 
     @Override
-    public String refusal(Deployment deployment) {
-        return fault.refusal(deployment);
+    public String skipReason(Deployment deployment) {
+        return fault.skipReason(deployment);
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) throws IOException {
+    public String inject(Deployment deployment, Random random) throws IOException {
         Map<Integer, List<String>> pins = new TreeMap<>();
         for (int group = 0; group < Deployment.GROUPS; group++) {
             List<String> nodes = new ArrayList<>(IntStream.range(0, deployment.size())
@@ -47,11 +47,11 @@ record DuringMoves(Fault fault) implements Fault {
             moves = "no new moves (that node has not recovered)";
         }
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(MAX_HEAD_START_MS)));
-        return moves + ", then " + fault.begin(deployment, random);
+        return moves + ", then " + fault.inject(deployment, random);
     }
 
     @Override
-    public void end(Deployment deployment) throws IOException, Violation {
-        fault.end(deployment);
+    public void heal(Deployment deployment) throws IOException, Violation {
+        fault.heal(deployment);
     }
 }

@@ -10,7 +10,7 @@ public interface Fault {
     String kind();
 
     /** Returns why this machine does not support the fault; empty if it does. */
-    default String refusal(Deployment deployment) {
+    default String skipReason(Deployment deployment) {
         return "";
     }
 
@@ -20,14 +20,14 @@ public interface Fault {
      * @param random for choices such as the victim
      * @return a description for the log
      */
-    String begin(Deployment deployment, Random random) throws IOException;
+    String inject(Deployment deployment, Random random) throws IOException;
 
     /**
      * Heals the fault, without waiting for the nodes to recover.
      *
      * @throws Violation if a safety property was violated
      */
-    void end(Deployment deployment) throws IOException, Violation;
+    void heal(Deployment deployment) throws IOException, Violation;
 
     /** A violation of a safety property. */
     final class Violation extends Exception {

@@ -19,7 +19,7 @@ final class Kill implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) {
+    public String inject(Deployment deployment, Random random) {
         victims.clear();
         boolean all = random.nextInt(ALL_ONE_IN) == 0;
         int one = random.nextInt(deployment.size());
@@ -33,7 +33,7 @@ final class Kill implements Fault {
     }
 
     @Override
-    public void end(Deployment deployment) throws IOException {
+    public void heal(Deployment deployment) throws IOException {
         for (NodeProcess victim : victims) {
             deployment.start(victim);
         }

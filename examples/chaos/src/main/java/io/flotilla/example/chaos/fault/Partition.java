@@ -17,7 +17,7 @@ final class Partition implements Fault {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
                 for (int i = 1; i < nodes.size(); i++) {
-                    deployment.part(nodes.get(0), nodes.get(i));
+                    deployment.partition(nodes.get(0), nodes.get(i));
                 }
             }
         },
@@ -27,7 +27,7 @@ final class Partition implements Fault {
             void cut(Deployment deployment, List<Integer> nodes) {
                 for (int i = 0; i < nodes.size() / 2; i++) {
                     for (int j = nodes.size() / 2; j < nodes.size(); j++) {
-                        deployment.part(nodes.get(i), nodes.get(j));
+                        deployment.partition(nodes.get(i), nodes.get(j));
                     }
                 }
             }
@@ -39,7 +39,7 @@ final class Partition implements Fault {
                 int last = nodes.size() - 1;
                 for (int i = 0; i < last / 2; i++) {
                     for (int j = last / 2; j < last; j++) {
-                        deployment.part(nodes.get(i), nodes.get(j));
+                        deployment.partition(nodes.get(i), nodes.get(j));
                     }
                 }
             }
@@ -80,7 +80,7 @@ final class Partition implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) {
+    public String inject(Deployment deployment, Random random) {
         List<Integer> nodes = new ArrayList<>();
         for (int i = 0; i < deployment.size(); i++) {
             nodes.add(i);
@@ -99,7 +99,7 @@ final class Partition implements Fault {
     }
 
     @Override
-    public void end(Deployment deployment) {
+    public void heal(Deployment deployment) {
         deployment.heal();
     }
 }

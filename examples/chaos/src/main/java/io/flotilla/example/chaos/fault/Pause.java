@@ -14,14 +14,14 @@ final class Pause implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) throws IOException {
+    public String inject(Deployment deployment, Random random) throws IOException {
         victim = random.nextInt(deployment.size());
         deployment.signal(victim, "STOP");
         return "SIGSTOP to " + deployment.node(victim).id();
     }
 
     @Override
-    public void end(Deployment deployment) throws IOException {
+    public void heal(Deployment deployment) throws IOException {
         deployment.signal(victim, "CONT");
     }
 }

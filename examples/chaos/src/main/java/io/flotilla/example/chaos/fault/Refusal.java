@@ -21,8 +21,8 @@ final class Refusal {
 
     /** Requests the wiped node's {@code /readyz}. */
     @FunctionalInterface
-    interface Question {
-        NodeClient.Reply ask() throws IOException;
+    interface Probe {
+        NodeClient.Reply send() throws IOException;
     }
 
     /**
@@ -40,10 +40,10 @@ final class Refusal {
      * @param again pauses, and returns whether to poll again
      * @throws Violation if the node is ready, or a refusal is still missing when polling ends
      */
-    void await(Question question, BooleanSupplier again) throws Violation {
+    void await(Probe question, BooleanSupplier again) throws Violation {
         do {
             try {
-                hear(question.ask());
+                check(question.send());
             } catch (IOException e) {
                 last = "no response: " + e.getMessage();
             }
@@ -54,16 +54,16 @@ final class Refusal {
         }
     }
 
-    private void hear(NodeClient.Reply reply) throws Violation {
+    private void check(NodeClient.Reply reply) throws Violation {
         if (reply.status() == 200) {
             throw new Violation("node " + id + " was wiped but reports ready");
         }
         last = reply.text();
-        missing.removeIf(other -> words(other).matcher(last).find());
+        missing.removeIf(other -> refusalPattern(other).matcher(last).find());
     }
 
     /** Matches the handshake error with which {@code other} refuses the wiped node. */
-    private Pattern words(String other) {
+    private Pattern refusalPattern(String other) {
         return Pattern.compile(Pattern.quote("refused by " + other + ": host " + id + " ")
                 + "(?:(?!refused by ).)*?wiped or replaced");
     }

@@ -11,7 +11,7 @@ final class Reset implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) {
+    public String inject(Deployment deployment, Random random) {
         int broken = 0;
         for (int i = 0; i < deployment.size(); i++) {
             for (int j = 0; j < deployment.size(); j++) {
@@ -25,7 +25,7 @@ final class Reset implements Fault {
     }
 
     @Override
-    public void end(Deployment deployment) {
+    public void heal(Deployment deployment) {
         deployment.heal();
     }
 }

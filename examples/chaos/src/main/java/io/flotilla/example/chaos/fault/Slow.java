@@ -5,7 +5,7 @@ import java.util.Random;
 
 /** Delays some links by up to 400 ms each, which can exceed the heartbeat interval but not the election timeout. */
 final class Slow implements Fault {
-    private static final int MOST_MS = 400;
+    private static final int MAX_DELAY_MS = 400;
 
     @Override
     public String kind() {
@@ -13,19 +13,19 @@ final class Slow implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) {
+    public String inject(Deployment deployment, Random random) {
         for (int i = 0; i < deployment.size(); i++) {
             for (int j = 0; j < deployment.size(); j++) {
                 if (i != j && random.nextBoolean()) {
-                    deployment.link(i, j).slow(1 + random.nextInt(MOST_MS));
+                    deployment.link(i, j).slow(1 + random.nextInt(MAX_DELAY_MS));
                 }
             }
         }
-        return "slow links, each at most " + MOST_MS + " ms";
+        return "slow links, each at most " + MAX_DELAY_MS + " ms";
     }
 
     @Override
-    public void end(Deployment deployment) {
+    public void heal(Deployment deployment) {
         deployment.heal();
     }
 }

@@ -17,7 +17,7 @@ final class Unreachable implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) {
+    public String inject(Deployment deployment, Random random) {
         int victim = random.nextInt(deployment.size());
         for (int i = 0; i < deployment.size(); i++) {
             if (i != victim) {
@@ -29,7 +29,7 @@ final class Unreachable implements Fault {
     }
 
     @Override
-    public void end(Deployment deployment) {
+    public void heal(Deployment deployment) {
         while (System.nanoTime() - untilNs < 0 && !Thread.currentThread().isInterrupted()) {
             LockSupport.parkNanos(untilNs - System.nanoTime());
         }

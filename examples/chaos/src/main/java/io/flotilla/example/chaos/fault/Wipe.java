@@ -35,31 +35,31 @@ final class Wipe implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) throws IOException {
+    public String inject(Deployment deployment, Random random) throws IOException {
         victim = random.nextInt(deployment.size());
         NodeProcess node = deployment.node(victim);
         node.kill();
-        node.awaitGone(); // releases its directory lock
-        Files.move(node.dataDir(), deployment.aside(victim), StandardCopyOption.ATOMIC_MOVE);
+        node.awaitExit(); // releases its directory lock
+        Files.move(node.dataDir(), deployment.savedDataDir(victim), StandardCopyOption.ATOMIC_MOVE);
         deployment.start(node);
         return "restart of " + node.id() + " with wiped data, which must be refused";
     }
 
     @Override
-    public void end(Deployment deployment) throws IOException, Violation {
+    public void heal(Deployment deployment) throws IOException, Violation {
         NodeProcess node = deployment.node(victim);
-        Path aside = deployment.aside(victim);
+        Path aside = deployment.savedDataDir(victim);
         boolean refused = false;
         try {
             awaitRefusal(deployment, node);
             refused = true;
         } finally {
             node.kill();
-            node.awaitGone();
+            node.awaitExit();
             if (refused) {
                 RunDirectory.remove(node.dataDir());
             } else {
-                Files.move(node.dataDir(), deployment.wiped(victim), StandardCopyOption.ATOMIC_MOVE);
+                Files.move(node.dataDir(), deployment.wipedDataDir(victim), StandardCopyOption.ATOMIC_MOVE);
             }
             Files.move(aside, node.dataDir(), StandardCopyOption.ATOMIC_MOVE);
             deployment.start(node);

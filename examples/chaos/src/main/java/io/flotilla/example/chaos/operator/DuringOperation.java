@@ -47,7 +47,7 @@ public final class DuringOperation implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) throws IOException {
+    public String inject(Deployment deployment, Random random) throws IOException {
         deployment.awaitReady();
         NodeProcess node = deployment.node(random.nextInt(deployment.size()));
         FutureTask<?> task = new FutureTask<>(() -> {
@@ -61,13 +61,13 @@ public final class DuringOperation implements Fault {
         List<Fault> faults = Faults.forSharedLinks(!operation.controlsProcesses);
         Fault fault = faults.get(random.nextInt(faults.size()));
         running = new Running(task, fault);
-        return kind() + " (" + node.id() + ") during " + fault.begin(deployment, random);
+        return kind() + " (" + node.id() + ") during " + fault.inject(deployment, random);
     }
 
     @Override
-    public void end(Deployment deployment) throws IOException, Violation {
+    public void heal(Deployment deployment) throws IOException, Violation {
         Running now = Objects.requireNonNull(running, "it has not begun");
-        now.fault.end(deployment);
+        now.fault.heal(deployment);
         try {
             now.operation.get();
         } catch (ExecutionException e) {

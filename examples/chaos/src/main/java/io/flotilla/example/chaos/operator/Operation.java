@@ -34,7 +34,7 @@ enum Operation {
         void run(Deployment deployment, NodeProcess first) throws IOException {
             for (int i = 0; i < deployment.size(); i++) {
                 deployment.signal(i, "TERM");
-                deployment.node(i).awaitGone();
+                deployment.node(i).awaitExit();
                 deployment.start(deployment.node(i));
                 deployment.node(i).awaitReady(READY_SECONDS);
             }
@@ -76,7 +76,7 @@ enum Operation {
 
     private static void replaceDisk(Deployment deployment, NodeProcess node) throws IOException {
         node.kill();
-        node.awaitGone();
+        node.awaitExit();
         RunDirectory.remove(node.dataDir());
         deployment.start(node);
         node.awaitReady(READY_SECONDS);

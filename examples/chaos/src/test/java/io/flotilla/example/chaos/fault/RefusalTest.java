@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.example.chaos.fault.Fault.Violation;
-import io.flotilla.example.chaos.fault.Refusal.Question;
+import io.flotilla.example.chaos.fault.Refusal.Probe;
 import io.flotilla.example.kv.demo.NodeClient;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -80,7 +80,7 @@ class RefusalTest {
     }
 
     /** Answers in this order, and then none. */
-    private static final class Answers implements Question {
+    private static final class Answers implements Probe {
         private final Deque<NodeClient.Reply> left;
 
         Answers(NodeClient.Reply... answers) {
@@ -88,7 +88,7 @@ class RefusalTest {
         }
 
         @Override
-        public NodeClient.Reply ask() throws IOException {
+        public NodeClient.Reply send() throws IOException {
             NodeClient.Reply next = left.poll();
             if (next == null) {
                 throw new SocketTimeoutException("Read timed out");

@@ -16,7 +16,7 @@ import picocli.CommandLine;
  * Exit codes: 0 on success, 1 if a write failed or was lost, 2 for invalid arguments.
  */
 public final class Demo {
-    private static final int EXIT_WRONG = 1;
+    private static final int EXIT_FAILED = 1;
     private static final int EXIT_USAGE = 2;
     private static final long START_SECONDS = 60;
     private static final long POLL_NS = 20_000_000;
@@ -66,10 +66,10 @@ public final class Demo {
         Thread cleaner = new Thread(demo::cleanUp, "clean-up");
         Runtime.getRuntime().addShutdownHook(cleaner);
         try {
-            return demo.play() ? 0 : EXIT_WRONG;
+            return demo.runScenario() ? 0 : EXIT_FAILED;
         } catch (IOException e) {
             System.err.println("the demo failed: " + e.getMessage());
-            return EXIT_WRONG;
+            return EXIT_FAILED;
         } finally {
             demo.cleanUp();
         }
@@ -82,26 +82,26 @@ public final class Demo {
         }
     }
 
-    private boolean play() throws IOException {
-        say("Starting three nodes with " + options.groups + " Raft groups; data in " + directory);
+    private boolean runScenario() throws IOException {
+        print("Starting three nodes with " + options.groups + " Raft groups; data in " + directory);
         for (NodeProcess node : cluster.nodes()) {
             node.start();
         }
         for (NodeProcess node : cluster.nodes()) {
             node.awaitReady(START_SECONDS);
         }
-        say("Every group has a leader. Writing " + records.words() + " through " + options.clients
+        print("Every group has a leader. Writing " + records.describe() + " through " + options.clients
                 + " clients; every acknowledged write is fsynced on two nodes at least.");
         Load load = new Load(records, cluster.nodes(), options.groups, options.clients);
         long begin = System.nanoTime();
         load.start();
         awaitAcked(load, records.count() / 3, begin);
         NodeProcess victim = cluster.busiest();
-        say("Killing node " + victim.id() + " (process " + victim.pid() + "), which leads groups, with SIGKILL.");
+        print("Killing node " + victim.id() + " (process " + victim.pid() + "), which leads groups, with SIGKILL.");
         victim.kill();
         load.onKill();
         awaitAcked(load, records.count() / 3 * 2, begin);
-        say("Restarting node " + victim.id() + " while writes continue.");
+        print("Restarting node " + victim.id() + " while writes continue.");
         victim.start();
         awaitAcked(load, records.count(), begin);
         double seconds = (System.nanoTime() - begin) / 1e9;
@@ -120,7 +120,7 @@ public final class Demo {
             long now = System.nanoTime();
             if (now - lastNs > REPORT_NS) {
                 lastNs = now;
-                say("  " + load.acked() + " acknowledged, " + Math.round(load.acked() / ((now - begin) / 1e9))
+                print("  " + load.acked() + " acknowledged, " + Math.round(load.acked() / ((now - begin) / 1e9))
                         + " writes/s so far");
             }
         }
@@ -133,7 +133,7 @@ public final class Demo {
             long now = System.nanoTime();
             if (now - lastNs > REPORT_NS) {
                 lastNs = now;
-                say("  " + verification.read() + " read");
+                print("  " + verification.read() + " read");
             }
         }
     }
@@ -151,15 +151,15 @@ public final class Demo {
         int lost = 0;
         int verified = 0;
         for (NodeProcess node : cluster.nodes()) {
-            say("Reading all " + records.count() + " keys on node " + node.id() + ".");
+            print("Reading all " + records.count() + " keys on node " + node.id() + ".");
             Verification verification = new Verification(records, node);
             verification.start(options.clients);
             awaitRead(verification);
             lost = Math.max(lost, verification.wrong());
-            if (verification.wrong() + verification.unread() == 0 && verification.right() == records.count()) {
+            if (verification.wrong() + verification.unread() == 0 && verification.correct() == records.count()) {
                 verified++;
             } else {
-                say("  node " + node.id() + ": " + verification.wrong() + " keys are missing or wrong, "
+                print("  node " + node.id() + ": " + verification.wrong() + " keys are missing or wrong, "
                         + verification.unread() + " could not be read");
             }
         }
@@ -173,46 +173,46 @@ public final class Demo {
         figures.put("lost", (long) lost);
         figures.put("verified_nodes", (long) verified);
         boolean good = load.failed() == 0 && load.acked() == records.count() && lost == 0 && verified == 3;
-        tell(load, seconds, lost, good);
+        printSummary(load, seconds, lost, good);
         finished = true;
         if (options.keep) {
-            tellWhatToTry();
+            printNextSteps();
         }
         System.out.println(Json.write(figures));
         return good;
     }
 
-    private static void tell(Load load, double seconds, int lost, boolean good) {
-        say(String.format(
+    private static void printSummary(Load load, double seconds, int lost, boolean good) {
+        print(String.format(
                 "%d writes acknowledged in %.1f s (%.0f/s), %d retried, %d failed.",
-                load.acked(), seconds, load.acked() / seconds, load.repeated(), load.failed()));
-        say(String.format(
+                load.acked(), seconds, load.acked() / seconds, load.retried(), load.failed()));
+        print(String.format(
                 "Latency at the client: p50 %d us, p99 %d us, p99.9 %d us. Longest unavailability of a group: %d ms.",
                 load.latencyUs().getValueAtPercentile(50),
                 load.latencyUs().getValueAtPercentile(99),
                 load.latencyUs().getValueAtPercentile(99.9),
                 load.longestUnavailableMs()));
-        say(good ? "No acknowledged write was lost." : "FAILED: " + lost + " acknowledged keys lost.");
+        print(good ? "No acknowledged write was lost." : "FAILED: " + lost + " acknowledged keys lost.");
     }
 
-    private void tellWhatToTry() throws IOException {
+    private void printNextSteps() throws IOException {
         int port = cluster.nodes().get(0).httpPort();
         String url = "http://127.0.0.1:" + port + "/raft/key?key=hello";
-        say("The nodes are still running. Try:");
-        say("  curl -X POST '" + url + "&val=world'");
-        say("  curl '" + url + "&sync=true'");
-        say("  curl 'http://127.0.0.1:" + port + "/raft/info'");
-        say("The console is at http://127.0.0.1:" + port + "/ui/");
+        print("The nodes are still running. Try:");
+        print("  curl -X POST '" + url + "&val=world'");
+        print("  curl '" + url + "&sync=true'");
+        print("  curl 'http://127.0.0.1:" + port + "/raft/info'");
+        print("The console is at http://127.0.0.1:" + port + "/ui/");
         if (!cluster.thriftPorts().isEmpty()) {
-            say("Thrift is served on the ports " + cluster.thriftPorts());
+            print("Thrift is served on the ports " + cluster.thriftPorts());
         }
-        say("Process ids and restart commands: " + cluster.describe());
+        print("Process ids and restart commands: " + cluster.describe());
         StringBuilder pids = new StringBuilder();
         cluster.nodes().forEach(node -> pids.append(' ').append(node.pid()));
-        say("To stop and clean up: kill" + pids + "; rm -r " + directory);
+        print("To stop and clean up: kill" + pids + "; rm -r " + directory);
     }
 
-    private static void say(String text) {
+    private static void print(String text) {
         System.out.println(text);
     }
 }

@@ -32,7 +32,7 @@ final class GeneratedRecords implements Records {
     }
 
     @Override
-    public String words() {
+    public String describe() {
         return count + " generated records";
     }
 

@@ -50,7 +50,7 @@ public final class Grow {
         try {
             Grow run = new Grow(Path.of(arguments[0]).toAbsolutePath());
             Runtime.getRuntime().addShutdownHook(new Thread(run::cleanUp, "clean-up"));
-            code = run.play() ? 0 : 1;
+            code = run.runScenario() ? 0 : 1;
         } catch (IOException e) {
             System.err.println("the run failed: " + e.getMessage());
         }
@@ -69,8 +69,8 @@ public final class Grow {
         return node;
     }
 
-    private boolean play() throws IOException {
-        say("Starting three nodes with " + GROUPS + " Raft groups; data in " + directory);
+    private boolean runScenario() throws IOException {
+        print("Starting three nodes with " + GROUPS + " Raft groups; data in " + directory);
         for (NodeProcess node : cluster.nodes()) {
             node.start();
         }
@@ -84,7 +84,7 @@ public final class Grow {
         load.start();
         awaitWrites(load);
 
-        say("Adding node n4 while writes continue.");
+        print("Adding node n4 while writes continue.");
         long begin = System.nanoTime();
         fourth.start();
         fourth.awaitReady(STEP_SECONDS);
@@ -94,7 +94,7 @@ public final class Grow {
         List<NodeProcess> stay = new ArrayList<>(cluster.nodes());
         NodeProcess leader = cluster.busiest();
         stay.remove(leader);
-        say("Removing node " + leader.id() + ", which leads some groups.");
+        print("Removing node " + leader.id() + ", which leads some groups.");
         begin = System.nanoTime();
         remove(leader, fourth);
         done("remove_ms", begin);
@@ -102,7 +102,7 @@ public final class Grow {
         awaitWrites(load);
 
         NodeProcess lost = stay.remove(0);
-        say("Killing node " + lost.id() + ", deleting its data directory and rejoining it.");
+        print("Killing node " + lost.id() + ", deleting its data directory and rejoining it.");
         begin = System.nanoTime();
         lost.end();
         RunDirectory.remove(lost.dataDir());
@@ -120,7 +120,7 @@ public final class Grow {
     private void done(String step, long begin) {
         long ms = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
         figures.put(step, ms);
-        say("  done after " + ms + " ms");
+        print("  done after " + ms + " ms");
     }
 
     /** Repeats the removal request until the node has left every group, as an operator would. */
@@ -153,8 +153,8 @@ public final class Grow {
         while (!load.isDone()) {
             LockSupport.parkNanos(POLL_NS);
         }
-        Records written = new GeneratedRecords(load.begun(), SEED);
-        say(load.acked() + " writes were acknowledged. Reading every key on each member.");
+        Records written = new GeneratedRecords(load.started(), SEED);
+        print(load.acked() + " writes were acknowledged. Reading every key on each member.");
         long lost = 0;
         for (NodeProcess member : members) {
             Verification verification = new Verification(written, member);
@@ -162,9 +162,9 @@ public final class Grow {
             while (!verification.isDone()) {
                 LockSupport.parkNanos(POLL_NS);
             }
-            say("  " + member.id() + ": " + verification.right() + " correct, " + verification.wrong() + " wrong, "
+            print("  " + member.id() + ": " + verification.correct() + " correct, " + verification.wrong() + " wrong, "
                     + verification.unread() + " unreadable");
-            lost += written.count() - verification.right();
+            lost += written.count() - verification.correct();
         }
         Map<String, Long> line = new LinkedHashMap<>();
         line.put("acked", (long) load.acked());
@@ -176,7 +176,7 @@ public final class Grow {
         return lost == 0 && load.failed() == 0;
     }
 
-    private static void say(String text) {
+    private static void print(String text) {
         System.out.println(text);
     }
 }

@@ -82,7 +82,7 @@ final class InputRecords implements Records {
     }
 
     @Override
-    public String words() {
+    public String describe() {
         return lines + " lines (" + starts.length + " distinct)";
     }
 

@@ -30,7 +30,7 @@ final class Load {
     private final AtomicInteger next = new AtomicInteger();
     private final AtomicInteger acked = new AtomicInteger();
     private final AtomicInteger failed = new AtomicInteger();
-    private final AtomicInteger repeated = new AtomicInteger();
+    private final AtomicInteger retried = new AtomicInteger();
     private final Histogram latencyUs = new ConcurrentHistogram(TimeUnit.MINUTES.toMicros(2), 3);
     /** By group: when a write that was sent after the kill was first acknowledged; 0 for not yet. */
     private final AtomicLongArray firstAckAfterKillNs;
@@ -80,7 +80,7 @@ final class Load {
     }
 
     /** Returns the number of records that were started, counting from record 0. */
-    int begun() {
+    int started() {
         return Math.min(next.get(), records.count());
     }
 
@@ -112,8 +112,8 @@ final class Load {
     }
 
     /** Writes that had to be sent again. */
-    int repeated() {
-        return repeated.get();
+    int retried() {
+        return retried.get();
     }
 
     Histogram latencyUs() {
@@ -183,7 +183,7 @@ final class Load {
                 failed.incrementAndGet();
                 return at;
             }
-            repeated.incrementAndGet();
+            retried.incrementAndGet();
             at = (at + 1) % nodes.size();
             LockSupport.parkNanos(PAUSE_NS);
         }

@@ -162,11 +162,11 @@ public final class NodeProcess {
     public synchronized void end() {
         ended = true;
         kill();
-        awaitGone();
+        awaitExit();
     }
 
     /** Waits for a killed process to exit. */
-    public void awaitGone() {
+    public void awaitExit() {
         Process running = process;
         try {
             if (running != null && !running.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {

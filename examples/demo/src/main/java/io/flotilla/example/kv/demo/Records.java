@@ -5,7 +5,7 @@ interface Records {
     int count();
 
     /** Describes the records for the log. */
-    String words();
+    String describe();
 
     /** Returns the key of a record within {@code [0, count)}. It needs no URL encoding. */
     String key(int number);

@@ -57,7 +57,7 @@ public final class Scale {
             Scale run = new Scale(Path.of(arguments[0]).toAbsolutePath());
             Runtime.getRuntime().addShutdownHook(new Thread(() -> run.nodes.forEach(NodeProcess::end)));
             System.out.println("Data and logs are in " + run.directory + ", and are kept if the run fails.");
-            good = run.play();
+            good = run.runScenario();
             run.nodes.forEach(NodeProcess::end);
             if (good) {
                 RunDirectory.remove(run.directory);
@@ -68,7 +68,7 @@ public final class Scale {
         System.exit(good ? 0 : 1);
     }
 
-    private boolean play() throws IOException, InterruptedException {
+    private boolean runScenario() throws IOException, InterruptedException {
         start(nodes.subList(0, 3));
         load.start();
         Thread.sleep(STEADY.toMillis()); // warm-up
@@ -180,14 +180,14 @@ public final class Scale {
         while (!load.isDone()) {
             Thread.sleep(50);
         }
-        Records written = new GeneratedRecords(load.begun(), SEED);
+        Records written = new GeneratedRecords(load.started(), SEED);
         Verification verification = new Verification(written, nodes.get(0));
         verification.start(4 * CLIENTS);
         while (!verification.isDone()) {
             Thread.sleep(50);
         }
-        int lost = written.count() - verification.right();
-        int errors = load.repeated() + load.failed();
+        int lost = written.count() - verification.correct();
+        int errors = load.retried() + load.failed();
         Map<String, Object> line = new LinkedHashMap<>();
         line.put("acked", load.acked());
         line.put("lost", lost);

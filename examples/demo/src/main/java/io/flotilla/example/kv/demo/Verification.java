@@ -16,7 +16,7 @@ final class Verification {
     private final Records records;
     private final NodeProcess node;
     private final AtomicInteger next = new AtomicInteger();
-    private final AtomicInteger right = new AtomicInteger();
+    private final AtomicInteger correct = new AtomicInteger();
     private final AtomicInteger wrong = new AtomicInteger();
     private final AtomicInteger unread = new AtomicInteger();
     private final List<Thread> threads = new ArrayList<>();
@@ -42,12 +42,12 @@ final class Verification {
 
     /** Returns the number of keys checked so far. */
     int read() {
-        return right.get() + wrong.get() + unread.get();
+        return correct.get() + wrong.get() + unread.get();
     }
 
     /** Returns the number of keys with the expected value. */
-    int right() {
-        return right.get();
+    int correct() {
+        return correct.get();
     }
 
     /** Returns the number of keys that are missing or have a wrong value. */
@@ -75,7 +75,7 @@ final class Verification {
                 NodeClient.Reply reply = client.get(records.key(number));
                 if (reply.status() == 200 || reply.status() == 404) {
                     boolean same = reply.status() == 200 && Arrays.equals(reply.body(), records.value(number));
-                    (same ? right : wrong).incrementAndGet();
+                    (same ? correct : wrong).incrementAndGet();
                     return;
                 }
             } catch (IOException e) {

@@ -38,7 +38,7 @@ class InputRecordsTest {
 
         assertThat(records.key(0)).isEqualTo("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
         assertThat(records.key(1)).isEqualTo("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
-        assertThat(records.words()).isEqualTo("2 lines (2 distinct)");
+        assertThat(records.describe()).isEqualTo("2 lines (2 distinct)");
     }
 
     @Test

@@ -93,7 +93,7 @@ class SmallHeapTest {
 
     private void stopLastNode() {
         nodes.get(2).kill();
-        nodes.get(2).awaitGone();
+        nodes.get(2).awaitExit();
     }
 
     @Test

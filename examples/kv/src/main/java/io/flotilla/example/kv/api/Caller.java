@@ -14,7 +14,7 @@ public record Caller(String name, Role role) {
     /** Explains why this caller may not make a request. */
     public String denial(Role needed) {
         return role == Role.NONE
-                ? "the token or client certificate is missing or unknown; this request needs the role " + needed.word()
-                : name + " has the role " + role.word() + ", but this request needs " + needed.word();
+                ? "the token or client certificate is missing or unknown; this request needs the role " + needed.label()
+                : name + " has the role " + role.label() + ", but this request needs " + needed.label();
     }
 }

@@ -49,7 +49,7 @@ public record Deployment(String deployment, int groups, List<Host> hosts) {
         try {
             Envelope envelope = new Gson().fromJson(json, Envelope.class);
             Deployment read = envelope == null ? null : envelope.result;
-            if (read != null && isWhole(read)) {
+            if (read != null && hasAllFields(read)) {
                 return read;
             }
         } catch (JsonParseException e) {
@@ -60,7 +60,7 @@ public record Deployment(String deployment, int groups, List<Host> hosts) {
 
     /** Gson sets missing fields to null. */
     @SuppressWarnings("ConstantConditions")
-    private static boolean isWhole(Deployment read) {
+    private static boolean hasAllFields(Deployment read) {
         return read.deployment != null
                 && read.groups > 0
                 && read.hosts != null

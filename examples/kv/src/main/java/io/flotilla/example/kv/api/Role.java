@@ -13,7 +13,7 @@ public enum Role {
         return compareTo(other) >= 0;
     }
 
-    public String word() {
+    public String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

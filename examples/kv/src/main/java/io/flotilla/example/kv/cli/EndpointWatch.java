@@ -26,7 +26,7 @@ final class EndpointWatch {
         READY,
         UNREADY,
         FAILED,
-        SILENT
+        UNRESPONSIVE
     }
 
     private final Probe probe;
@@ -41,7 +41,7 @@ final class EndpointWatch {
                 .map(address -> inBackground(() -> state(address, "/readyz")))
                 .toList();
         int best = start;
-        State bestState = State.SILENT;
+        State bestState = State.UNRESPONSIVE;
         try {
             for (int i = start; i < start + addresses.size() && bestState != State.READY; i++) {
                 State state = states.get(i % addresses.size()).get();
@@ -57,8 +57,8 @@ final class EndpointWatch {
     }
 
     /** Whether the node leaves a probe unanswered. */
-    boolean isSilent(String address) throws InterruptedException {
-        return state(address, "/healthz") == State.SILENT;
+    boolean isUnresponsive(String address) throws InterruptedException {
+        return state(address, "/healthz") == State.UNRESPONSIVE;
     }
 
     /**
@@ -73,7 +73,7 @@ final class EndpointWatch {
                 try {
                     return response.get(CHECK_MS, TimeUnit.MILLISECONDS);
                 } catch (TimeoutException e) {
-                    if (isSilent(address) && !response.isDone()) {
+                    if (isUnresponsive(address) && !response.isDone()) {
                         throw new HttpTimeoutException("it has stopped answering");
                     }
                 }
@@ -89,7 +89,7 @@ final class EndpointWatch {
         try {
             return probe.status(address, path, PROBE_TIMEOUT) == 200 ? State.READY : State.UNREADY;
         } catch (HttpTimeoutException e) {
-            return State.SILENT;
+            return State.UNRESPONSIVE;
         } catch (IOException e) {
             return State.FAILED;
         }

@@ -132,7 +132,7 @@ final class Endpoints {
         for (int i = 0; i < attempts; i++, current++, chosen = false) {
             String address = addresses.get(current % addresses.size());
             try {
-                if (i > 0 && !repeatable && watch.isSilent(address)) {
+                if (i > 0 && !repeatable && watch.isUnresponsive(address)) {
                     failures.add("no answer from " + address);
                     continue;
                 }

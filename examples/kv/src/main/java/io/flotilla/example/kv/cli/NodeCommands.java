@@ -55,7 +55,7 @@ final class NodeCommands {
             long deadlineNs =
                     System.nanoTime() + Durations.parse("--wait", wait).toNanos();
             try (ProgressBar bar = progress("remove " + node, replicas())) {
-                String progress = ask();
+                String progress = requestRemoval();
                 while (progress != null) {
                     if (System.nanoTime() - deadlineNs >= 0) {
                         throw new CommandFailure(
@@ -65,7 +65,7 @@ final class NodeCommands {
                     Thread.sleep(POLL_MS);
                     try {
                         bar.stepTo(Math.max(0, bar.getMax() - replicas()));
-                        progress = ask();
+                        progress = requestRemoval();
                     } catch (CommandFailure e) {
                         if (e.exitCode != CommandFailure.UNAVAILABLE && e.exitCode != CommandFailure.UNKNOWN) {
                             throw e;
@@ -81,7 +81,7 @@ final class NodeCommands {
         }
 
         /** Requests the removal, and returns its progress; null when it is done. */
-        private @Nullable String ask() throws IOException {
+        private @Nullable String requestRemoval() throws IOException {
             HttpResponse<byte[]> response =
                     cluster.send("DELETE", Endpoints.target("/raft/del", "host", node), new byte[0]);
             return response.statusCode() == 200

@@ -96,18 +96,18 @@ public final class ClusterAdmin implements AdminService {
     @Override
     public CompletableFuture<List<Long>> drain(String hostId, boolean undo) {
         return host.calls()
-                .call(known(hostId), NodeCalls.DRAIN, new byte[] {(byte) (undo ? 1 : 0)}, DRAIN_TIMEOUT)
+                .call(requireKnown(hostId), NodeCalls.DRAIN, new byte[] {(byte) (undo ? 1 : 0)}, DRAIN_TIMEOUT)
                 .thenApply(answer -> List.of(Json.read(answer, Long[].class)));
     }
 
     @Override
     public CompletableFuture<@Nullable Void> transfer(long group, String hostId) {
-        return host.transferLeadership(known(group), known(hostId), NodeCalls.TIMEOUT);
+        return host.transferLeadership(requireKnown(group), requireKnown(hostId), NodeCalls.TIMEOUT);
     }
 
     @Override
     public CompletableFuture<ConsistencyReport> check(long group) {
-        long id = known(group);
+        long id = requireKnown(group);
         return QuorumWatch.run(
                 () -> host.groups().findLeader(id, NodeCalls.TIMEOUT),
                 () -> host.groups().checkConsistency(id, CHECK_TIMEOUT));
@@ -115,12 +115,12 @@ public final class ClusterAdmin implements AdminService {
 
     @Override
     public CompletableFuture<BackupView> openBackup(long group) {
-        return backups.open(known(group));
+        return backups.open(requireKnown(group));
     }
 
     @Override
     public CompletableFuture<byte[]> readBackup(String hostId, long id, byte[] after) {
-        return backups.read(known(hostId), id, after);
+        return backups.read(requireKnown(hostId), id, after);
     }
 
     @Override
@@ -144,7 +144,7 @@ public final class ClusterAdmin implements AdminService {
                 addresses);
     }
 
-    private long known(long group) {
+    private long requireKnown(long group) {
         if (group >= settings.groups()) {
             throw new FlotillaException.InvalidRequest(
                     "there is no group " + group + "; groups are numbered 0 to " + (settings.groups() - 1));
@@ -152,7 +152,7 @@ public final class ClusterAdmin implements AdminService {
         return group;
     }
 
-    private String known(String hostId) {
+    private String requireKnown(String hostId) {
         Set<String> ids = host.addresses().keySet();
         if (!hostId.equals(settings.hostId()) && !ids.contains(hostId)) {
             throw new FlotillaException.InvalidRequest("there is no node \"" + hostId + "\"; known nodes: " + ids);

@@ -76,7 +76,7 @@ public final class LocalNode {
     }
 
     /** Publishes the Thrift port. Clients reach it under the host name of the Raft address. */
-    public void servesThrift(int port) {
+    public void setThriftPort(int port) {
         thriftAddress = new HostPort((config.address().isWildcard() ? config.listen() : config.address()).host(), port)
                 .toString();
     }

@@ -83,7 +83,7 @@ public final class PlacedMembers {
                             .observe(NodeCalls.POLL_TIMEOUT)
                             .thenApplyAsync(view -> joined(stored, view, id), executor)
                             // The host is stored, so a failed poll must not report the join as not applied.
-                            .exceptionally(failure -> MemberChange.underWay("waits for " + id, unknown(failure))));
+                            .exceptionally(failure -> MemberChange.inProgress("waits for " + id, unknown(failure))));
         });
     }
 
@@ -93,13 +93,13 @@ public final class PlacedMembers {
 
     private static MemberChange joined(PlacementConfig config, ClusterView view, String id) {
         if (!view.hosts().getOrDefault(id, ClusterView.Host.down(Duration.ZERO)).up()) {
-            return MemberChange.underWay("waits for " + id, "it is not connected yet");
+            return MemberChange.inProgress("waits for " + id, "it is not connected yet");
         }
         if (!view.hosts().getOrDefault(id, ClusterView.Host.UP).acceptsReplicas()) {
-            return MemberChange.underWay("waits for " + id, "its disk is full or stalled");
+            return MemberChange.inProgress("waits for " + id, "its disk is full or stalled");
         }
         String progress = MoveProgress.ofJoining(config, view, id);
-        return progress.isEmpty() ? MemberChange.done() : MemberChange.underWay("waits for " + id, progress);
+        return progress.isEmpty() ? MemberChange.done() : MemberChange.inProgress("waits for " + id, progress);
     }
 
     /** Removes a node. It is done when the node has no replica left. */
@@ -128,7 +128,7 @@ public final class PlacedMembers {
                             .thenApplyAsync(view -> MoveProgress.ofLeaving(stored, view, id), executor)
                             // The removal is stored, so a failed poll must not report it as not applied.
                             .exceptionally(PlacedMembers::unknown))
-                    .thenApply(progress -> MemberChange.underWay(id + " is leaving", progress));
+                    .thenApply(progress -> MemberChange.inProgress(id + " is leaving", progress));
         });
     }
 

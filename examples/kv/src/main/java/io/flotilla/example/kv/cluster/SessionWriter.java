@@ -40,14 +40,14 @@ public final class SessionWriter {
         long startNs = System.nanoTime();
         return session(group, startNs, REFUSAL_NS)
                 .thenCompose(session -> session.isPresent()
-                        ? propose(group, session.get(), payload, left(startNs))
-                        : host.propose(group, payload, left(startNs)));
+                        ? propose(group, session.get(), payload, remaining(startNs))
+                        : host.propose(group, payload, remaining(startNs)));
     }
 
     /** Proposes a batch. Fails with {@link FlotillaException.Unsupported} while a member runs an older release. */
     public CompletableFuture<ProposalResult> proposeBatch(long group, KvBatch batch) {
         long startNs = System.nanoTime();
-        return session(group).thenCompose(session -> propose(group, session, batch.encode(), left(startNs)));
+        return session(group).thenCompose(session -> propose(group, session, batch.encode(), remaining(startNs)));
     }
 
     /** Returns the group's session. A failure has the outcome NOT_APPLIED, because no command was proposed. */
@@ -60,7 +60,7 @@ public final class SessionWriter {
 
     /** Completes empty if a member runs an older release. */
     private CompletableFuture<Optional<Session>> session(long group, long startNs, long refusalNs) {
-        Opening opening = opening(group, refusalNs, left(startNs));
+        Opening opening = opening(group, refusalNs, remaining(startNs));
         return opening.session.thenApply(Optional::of).exceptionallyCompose(thrown -> {
             Throwable cause = Failure.unwrap(thrown);
             if (cause instanceof FlotillaException.Unsupported) {
@@ -113,7 +113,7 @@ public final class SessionWriter {
                 });
     }
 
-    private Duration left(long startNs) {
+    private Duration remaining(long startNs) {
         return timeout.minusNanos(System.nanoTime() - startNs);
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param listen Raft listen address
  * @param deployment cluster name, the same on every node
  * @param members Raft address of each host; identical on all initial members, whose replica ids follow the name order
- * @param isFounder true for an initial member, false for a host that joins
+ * @param isInitialMember true for an initial member, false for a host that joins
  * @param join the first of the seeds to join through; null if none is given
  * @param hasJoined true if a cluster accepted this host at an earlier start, so no join request is sent
  * @param groups number of Raft groups, fixed at bootstrap
@@ -32,7 +32,7 @@ public record KvConfig(
         HostPort listen,
         String deployment,
         SortedMap<String, HostPort> members,
-        boolean isFounder,
+        boolean isInitialMember,
         @Nullable HostPort join,
         boolean hasJoined,
         int groups,
@@ -58,13 +58,13 @@ public record KvConfig(
     public record Tls(Path ca, Path certificate, Path key) {}
 
     /** Whether this node joins a cluster and has not fetched its name, members and group count yet. */
-    public boolean isStranger() {
-        return join != null && !isFounder && members.size() == 1;
+    public boolean needsClusterInfo() {
+        return join != null && !isInitialMember && members.size() == 1;
     }
 
     /** Returns these settings with the name, members and group count of the cluster to join. */
-    public KvConfig introduced(String name, SortedMap<String, HostPort> hosts, int groupCount) {
-        return with(name, hosts, groupCount, isFounder);
+    public KvConfig withClusterInfo(String name, SortedMap<String, HostPort> hosts, int groupCount) {
+        return with(name, hosts, groupCount, isInitialMember);
     }
 
     /** Returns these settings for an initial member. */

@@ -106,11 +106,11 @@ public final class KvConfigReader {
         settings = new Settings(arguments, environment, KNOWN, problems);
         String given = settings.get("data.dir");
         dataDir = given == null ? null : path("data.dir", given);
-        takeRecord();
+        applyRecord();
     }
 
     /** Fills in omitted settings from the last start. With {@code members} or seeds, only identity and security. */
-    private void takeRecord() {
+    private void applyRecord() {
         if (dataDir == null) {
             return;
         }
@@ -120,7 +120,7 @@ public final class KvConfigReader {
             if (Files.exists(dataDir.resolve(NodeRecord.RESTORING))) {
                 problems.add("data.dir " + dataDir + " holds an unfinished restore; empty it and restore again");
             }
-            takeSecurity(recorded);
+            applyRecordedSecurity(recorded);
             if (settings.get("bootstrap.expect") == null) {
                 checkOrigin(dataDir, recorded);
             } else {
@@ -142,7 +142,7 @@ public final class KvConfigReader {
     }
 
     /** Keeps the security settings of the last start, whichever other flags are given. */
-    private void takeSecurity(Map<String, String> recorded) {
+    private void applyRecordedSecurity(Map<String, String> recorded) {
         Map<String, String> security = new TreeMap<>(recorded);
         security.keySet().retainAll(NodeRecord.SECURITY);
         settings.addMissing(security);
@@ -191,11 +191,11 @@ public final class KvConfigReader {
         }
         String hostId = name("host.id", settings.require("host.id"));
         String deployment = settings.get("deployment");
-        boolean isFounder = settings.get("members") != null;
+        boolean isInitialMember = settings.get("members") != null;
         ClusterSettings cluster = ClusterSettings.read(settings, problems);
         HostPort join = join(cluster);
         SortedMap<String, HostPort> members = members(hosts());
-        HostPort address = isFounder ? address(hostId, members) : ownAddress(hostId, members);
+        HostPort address = isInitialMember ? address(hostId, members) : ownAddress(hostId, members);
         String apart = settings.get("host.listen");
         HostPort listen = apart == null ? address : address("host.listen", apart);
         String listening = (apart == null ? "host.address " : "host.listen ") + listen;
@@ -221,7 +221,7 @@ public final class KvConfigReader {
                 listen,
                 deploymentName,
                 members,
-                isFounder,
+                isInitialMember,
                 join,
                 hasJoined,
                 groups,

@@ -86,11 +86,11 @@ public final class NodeRecord {
             settings.setProperty("thrift.port", Integer.toString(config.thriftPort()));
         }
         SortedMap<String, HostPort> hosts = new TreeMap<>(config.members());
-        if (!config.isFounder()) {
+        if (!config.isInitialMember()) {
             hosts.remove(config.hostId());
         }
         settings.setProperty(
-                config.isFounder() ? "members" : OTHERS,
+                config.isInitialMember() ? "members" : OTHERS,
                 hosts.entrySet().stream()
                         .map(host -> host.getKey() + "=" + host.getValue())
                         .collect(Collectors.joining(",")));

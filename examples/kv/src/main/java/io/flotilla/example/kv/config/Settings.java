@@ -74,7 +74,7 @@ public final class Settings {
                     environment.get("FLOTILLA_" + name.toUpperCase(Locale.ROOT).replace('.', '_'));
             // An unset variable of a template is empty. That must not turn access control off.
             if (value != null && !flags.contains(name) && !(value.isBlank() && NodeRecord.SECURITY.contains(name))) {
-                values.put(name, plain(value));
+                values.put(name, unquote(value));
             }
         }
     }
@@ -185,7 +185,7 @@ public final class Settings {
     }
 
     /** Strips surrounding quotes and spaces, including non-breaking ones. */
-    private static String plain(String value) {
+    private static String unquote(String value) {
         String text = value.replace('\u00a0', ' ').strip();
         int last = text.length() - 1;
         boolean isQuoted = last > 0 && text.charAt(0) == text.charAt(last) && "\"'".indexOf(text.charAt(0)) >= 0;
@@ -194,7 +194,7 @@ public final class Settings {
 
     private void put(String where, String name, String value) {
         if (known.contains(name)) {
-            values.put(name, plain(value));
+            values.put(name, unquote(value));
         } else {
             problems.add(where + " is unknown; valid settings: " + String.join(", ", known));
         }

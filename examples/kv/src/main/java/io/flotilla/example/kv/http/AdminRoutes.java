@@ -36,30 +36,33 @@ final class AdminRoutes {
                         "GET",
                         "/raft/config",
                         Role.READ,
-                        request ->
-                                service.admin().config().thenApply(config -> Answer.ok(ConfigDocument.fields(config)))),
+                        request -> service.admin()
+                                .config()
+                                .thenApply(config -> Response.ok(ConfigDocument.fields(config)))),
                 new Route("PUT", "/raft/config", Role.ADMIN, this::configure),
                 new Route(
                         "GET",
                         "/raft/status",
                         Role.READ,
-                        request -> service.admin().status().thenApply(Answer::ok)),
+                        request -> service.admin().status().thenApply(Response::ok)),
                 new Route(
                         "GET",
                         "/raft/groups",
                         Role.READ,
-                        request -> service.admin().groupStates().thenApply(Answer::ok)),
+                        request -> service.admin().groupStates().thenApply(Response::ok)),
                 new Route(
                         "GET",
                         "/raft/whoami",
                         Role.READ,
-                        request -> CompletableFuture.completedFuture(Answer.ok(Map.of(
+                        request -> CompletableFuture.completedFuture(Response.ok(Map.of(
                                 "name",
                                 request.sender().caller().name(),
                                 "role",
-                                request.sender().caller().role().word())))),
+                                request.sender().caller().role().label())))),
                 Route.immediate(
-                        "/raft/seed", Role.READ, () -> Answer.ok(service.admin().seed())),
+                        "/raft/seed",
+                        Role.READ,
+                        () -> Response.ok(service.admin().seed())),
                 new Route("POST", "/raft/drain", Role.ADMIN, this::drain),
                 new Route("POST", "/raft/transfer", Role.ADMIN, this::transfer),
                 new Route("POST", "/raft/check", Role.ADMIN, this::check),
@@ -70,18 +73,18 @@ final class AdminRoutes {
                         Role.ADMIN,
                         request -> service.admin()
                                 .openBackup(request.parameters().only("group").number("group"))
-                                .thenApply(Answer::ok)),
+                                .thenApply(Response::ok)),
                 new Route(
                         "GET",
                         "/metrics",
                         Role.READ,
                         request -> service.admin()
                                 .metrics()
-                                .thenApply(text -> Answer.content(
+                                .thenApply(text -> Response.content(
                                         "text/plain; version=0.0.4; charset=utf-8", text.getBytes(UTF_8)))));
     }
 
-    private CompletableFuture<Answer> configure(Request request) throws BadRequestException {
+    private CompletableFuture<Response> configure(Request request) throws BadRequestException {
         boolean dryRun = request.queryParameters().only("dryRun").isTrue("dryRun");
         JsonElement document = StrictJson.parse(request.body());
         return service.admin()
@@ -113,35 +116,36 @@ final class AdminRoutes {
                                             move.from(),
                                             move.to()))
                                     .toList());
-                    return Answer.ok(result, moves.size() + " moves planned" + (dryRun ? "; nothing was changed" : ""));
+                    return Response.ok(
+                            result, moves.size() + " moves planned" + (dryRun ? "; nothing was changed" : ""));
                 });
     }
 
     /** A move in the response to a new configuration. */
     record PlannedMove(long group, String reason, List<String> from, List<String> to) {}
 
-    private CompletableFuture<Answer> drain(Request request) throws BadRequestException {
+    private CompletableFuture<Response> drain(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().only("host", "undo");
         return service.admin()
                 .drain(parameters.text("host"), parameters.isTrue("undo"))
                 .thenApply(led -> led.isEmpty()
-                        ? Answer.DONE
-                        : Answer.accepted(
+                        ? Response.DONE
+                        : Response.accepted(
                                 "still leads " + led.size() + " groups",
                                 "no other voter could take over; check that the other nodes are up"));
     }
 
-    private CompletableFuture<Answer> transfer(Request request) throws BadRequestException {
+    private CompletableFuture<Response> transfer(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().only("group", "host");
         return service.admin()
                 .transfer(parameters.number("group"), parameters.text("host"))
-                .thenApply(nothing -> Answer.DONE);
+                .thenApply(nothing -> Response.DONE);
     }
 
-    private CompletableFuture<Answer> check(Request request) throws BadRequestException {
+    private CompletableFuture<Response> check(Request request) throws BadRequestException {
         return service.admin()
                 .check(request.parameters().only("group").number("group"))
-                .thenApply(report -> Answer.ok(new Check(
+                .thenApply(report -> Response.ok(new Check(
                         report.groupId(),
                         report.index(),
                         report.isConsistent(),
@@ -159,10 +163,10 @@ final class AdminRoutes {
             Map<String, String> hashes,
             Map<String, String> failures) {}
 
-    private CompletableFuture<Answer> readBackup(Request request) throws BadRequestException {
+    private CompletableFuture<Response> readBackup(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().only("host", "id", "after");
         return service.admin()
                 .readBackup(parameters.text("host"), parameters.number("id"), parameters.orEmpty("after"))
-                .thenApply(Answer::raw);
+                .thenApply(Response::raw);
     }
 }

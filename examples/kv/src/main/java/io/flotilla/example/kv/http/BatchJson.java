@@ -74,13 +74,13 @@ final class BatchJson {
     }
 
     /** 200 if all operations succeeded, their error if none had any effect, and otherwise 207. */
-    static Answer answer(List<KvBatch.Op> ops, List<OpResult> results) {
+    static Response toResponse(List<KvBatch.Op> ops, List<OpResult> results) {
         List<Failure> failures =
                 results.stream().map(OpResult::failure).filter(Objects::nonNull).toList();
         if (!failures.isEmpty()
                 && failures.size() == ops.size()
                 && failures.stream().allMatch(failure -> failure.outcome() == Outcome.NOT_APPLIED)) {
-            return Failures.answer(failures.get(0));
+            return Failures.toResponse(failures.get(0));
         }
         if (failures.isEmpty() && ops.stream().noneMatch(op -> op.kind() == KvBatch.Kind.GET)) {
             return revisions(results);
@@ -90,19 +90,20 @@ final class BatchJson {
             all.add(fields(ops.get(all.size()), result));
         }
         return failures.isEmpty()
-                ? Answer.ok(all)
-                : Answer.json(207, new Partial(207, failures.size() + " of " + ops.size() + " operations failed", all));
+                ? Response.ok(all)
+                : Response.json(
+                        207, new Partial(207, failures.size() + " of " + ops.size() + " operations failed", all));
     }
 
     /** Fast path for a response with only revisions, which needs no JSON tree. */
-    private static Answer revisions(List<OpResult> results) {
+    private static Response revisions(List<OpResult> results) {
         StringBuilder json = new StringBuilder("{\"code\":0,\"msg\":\"\",\"result\":[");
         for (int i = 0; i < results.size(); i++) {
             json.append(i == 0 ? "{\"revision\":" : ",{\"revision\":")
                     .append(results.get(i).value().revision())
                     .append('}');
         }
-        return Answer.content(Answer.JSON, json.append("]}").toString().getBytes(UTF_8));
+        return Response.content(Response.JSON, json.append("]}").toString().getBytes(UTF_8));
     }
 
     /** The body of a 207. */

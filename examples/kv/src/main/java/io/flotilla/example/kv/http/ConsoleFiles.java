@@ -19,14 +19,14 @@ final class ConsoleFiles {
             Map.of("html", "text/html", "css", "text/css", "js", "text/javascript");
     private static final String POLICY =
             "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
-    private static final Map<String, Answer> LOADED = new ConcurrentHashMap<>();
+    private static final Map<String, Response> LOADED = new ConcurrentHashMap<>();
 
     private ConsoleFiles() {}
 
     static List<Route> routes() {
         List<Route> routes = new ArrayList<>();
-        routes.add(
-                Route.immediate("/ui", Role.NONE, () -> Answer.json(308, "/ui/").with("location", "/ui/")));
+        routes.add(Route.immediate(
+                "/ui", Role.NONE, () -> Response.json(308, "/ui/").with("location", "/ui/")));
         routes.add(file("/ui/", OWN + "index.html"));
         List.of("console.css", "console.js", "dom.js", "charts.js", "groups.js", "keys.js")
                 .forEach(name -> routes.add(file("/ui/" + name, OWN + name)));
@@ -38,10 +38,10 @@ final class ConsoleFiles {
         return Route.immediate(path, Role.NONE, () -> LOADED.computeIfAbsent(resource, ConsoleFiles::load));
     }
 
-    private static Answer load(String resource) {
+    private static Response load(String resource) {
         String type = TYPES.get(resource.substring(resource.lastIndexOf('.') + 1));
         try (InputStream in = requireNonNull(ConsoleFiles.class.getResourceAsStream(resource), resource)) {
-            return Answer.content(type + "; charset=utf-8", in.readAllBytes())
+            return Response.content(type + "; charset=utf-8", in.readAllBytes())
                     .with("content-security-policy", POLICY)
                     .with("x-content-type-options", "nosniff")
                     .with("cache-control", "no-cache");

@@ -9,26 +9,26 @@ final class Failures {
     private Failures() {}
 
     /** The response to a failed read, which never has an effect. */
-    static Answer ofRead(Throwable failure) {
+    static Response ofRead(Throwable failure) {
         if (failure instanceof BadRequestException bad) {
-            return Answer.error(bad.status(), String.valueOf(bad.getMessage()), Outcome.NOT_APPLIED)
+            return Response.error(bad.status(), String.valueOf(bad.getMessage()), Outcome.NOT_APPLIED)
                     .allowing(bad.allowedMethods());
         }
-        return answer(Failure.ofRead(failure));
+        return toResponse(Failure.ofRead(failure));
     }
 
     /**
      * The response to a failed write. A write that was applied counts as a success even if its result is lost, because
      * the response does not need the result.
      */
-    static Answer ofWrite(Throwable failure) {
-        return answer(Failure.ofWrite(failure));
+    static Response ofWrite(Throwable failure) {
+        return toResponse(Failure.ofWrite(failure));
     }
 
-    static Answer answer(Failure failure) {
+    static Response toResponse(Failure failure) {
         return failure.outcome() == Outcome.APPLIED
-                ? Answer.DONE
-                : Answer.error(status(failure.cause()), failure.message(), failure.outcome());
+                ? Response.DONE
+                : Response.error(status(failure.cause()), failure.message(), failure.outcome());
     }
 
     static int status(Throwable failure) {

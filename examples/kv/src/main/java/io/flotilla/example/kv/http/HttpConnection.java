@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.http;
 
 import io.flotilla.Outcome;
-import io.flotilla.example.kv.server.Conversation;
-import io.flotilla.example.kv.server.SenderWatch;
+import io.flotilla.example.kv.server.ClientConnection;
+import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * One HTTP connection: assembles each request, passes it to the router and writes the response. A malformed request
  * gets an error response and closes the connection. Owned by the connection's event loop.
  */
-final class HttpConnection extends Conversation {
+final class HttpConnection extends ClientConnection {
     private final Router router;
     private final HttpLimits limits;
     private final DirectMemory.Share memory;
@@ -34,7 +34,7 @@ final class HttpConnection extends Conversation {
     private @Nullable ByteBuf body;
 
     /** @param memory the budget for all request bodies of the server */
-    HttpConnection(Router router, HttpLimits limits, DirectMemory.Share memory, SenderWatch watch) {
+    HttpConnection(Router router, HttpLimits limits, DirectMemory.Share memory, TimeoutHandler watch) {
         super(watch);
         this.memory = memory;
         this.router = router;
@@ -42,7 +42,7 @@ final class HttpConnection extends Conversation {
     }
 
     @Override
-    protected void received(ChannelHandlerContext ctx, Object received) {
+    protected void onMessage(ChannelHandlerContext ctx, Object received) {
         HttpObject message = (HttpObject) received;
         if (message.decoderResult().isFailure()) {
             refuse(ctx, malformed(message.decoderResult().cause()));
@@ -52,10 +52,10 @@ final class HttpConnection extends Conversation {
             begin(ctx, request);
         }
         if (!isEnding() && message instanceof HttpContent content) {
-            gather(ctx, content);
+            appendContent(ctx, content);
         }
         if (!isEnding() && !(message instanceof LastHttpContent)) {
-            ask(ctx);
+            readNext(ctx);
         }
     }
 
@@ -64,15 +64,15 @@ final class HttpConnection extends Conversation {
         head = request;
         int hosts = request.headers().getAll(HttpHeaderNames.HOST).size();
         if (hosts > 1 || (hosts == 0 && request.protocolVersion().equals(HttpVersion.HTTP_1_1))) {
-            refuse(ctx, Answer.error(400, "a request must have one Host header, not " + hosts, Outcome.NOT_APPLIED));
+            refuse(ctx, Response.error(400, "a request must have one Host header, not " + hosts, Outcome.NOT_APPLIED));
         } else if (HttpUtil.getContentLength(request, 0L) > limits.bodyBytes()) {
             refuse(ctx, tooLong(413, "body", limits.bodyBytes()));
         } else if (HttpUtil.is100ContinueExpected(request)) {
-            ctx.writeAndFlush(AnswerCodec.goOn());
+            ctx.writeAndFlush(ResponseCodec.continueResponse());
         }
     }
 
-    private void gather(ChannelHandlerContext ctx, HttpContent content) {
+    private void appendContent(ChannelHandlerContext ctx, HttpContent content) {
         ByteBuf bytes = content.content();
         ByteBuf gathered = body;
         if (gathered == null && content instanceof LastHttpContent && bytes.readableBytes() <= limits.bodyBytes()) {
@@ -86,7 +86,7 @@ final class HttpConnection extends Conversation {
         }
         if (!memory.take(bytes.readableBytes())) {
             String message = "this node has no memory left for request bodies; try again";
-            refuse(ctx, Answer.error(503, message, Outcome.NOT_APPLIED));
+            refuse(ctx, Response.error(503, message, Outcome.NOT_APPLIED));
             return;
         }
         if (bytes.isReadable()) {
@@ -109,7 +109,7 @@ final class HttpConnection extends Conversation {
         head = null;
         String type = request.headers().get(HttpHeaderNames.CONTENT_TYPE, "");
         boolean isOld = request.protocolVersion().equals(HttpVersion.HTTP_1_0);
-        AnswerCodec.Connection kept = isOld ? AnswerCodec.Connection.KEPT : AnswerCodec.Connection.STAYS;
+        ResponseCodec.Connection kept = isOld ? ResponseCodec.Connection.KEEP_ALIVE : ResponseCodec.Connection.DEFAULT;
         boolean isKept = HttpUtil.isKeepAlive(request);
         boolean isHead = request.method().equals(HttpMethod.HEAD);
         Request whole = Request.of(
@@ -118,30 +118,30 @@ final class HttpConnection extends Conversation {
                 type,
                 bytes,
                 Sender.of(request.headers(), ctx.channel(), router.access()));
-        serve(ctx, router.answer(whole), answer -> {
-            if (isKept && !endsWithNextAnswer()) {
-                answer(ctx, AnswerCodec.encode(answer, kept, isHead));
+        serve(ctx, router.handle(whole), response -> {
+            if (isKept && !closesAfterNextResponse()) {
+                respond(ctx, ResponseCodec.encode(response, kept, isHead));
             } else {
-                answerLast(ctx, AnswerCodec.encode(answer, AnswerCodec.Connection.ENDS, isHead));
+                respondAndClose(ctx, ResponseCodec.encode(response, ResponseCodec.Connection.CLOSE, isHead));
             }
         });
     }
 
-    private void refuse(ChannelHandlerContext ctx, Answer answer) {
-        forget();
+    private void refuse(ChannelHandlerContext ctx, Response response) {
+        discardRequest();
         HttpRequest request = head;
         boolean isHead = request != null && request.method().equals(HttpMethod.HEAD);
-        answerLast(ctx, AnswerCodec.encode(answer, AnswerCodec.Connection.ENDS, isHead));
+        respondAndClose(ctx, ResponseCodec.encode(response, ResponseCodec.Connection.CLOSE, isHead));
     }
 
     @Override
-    protected void tooSlow(ChannelHandlerContext ctx) {
+    protected void onRequestTimeout(ChannelHandlerContext ctx) {
         String message = "the request did not arrive within " + limits.requestMs() + " ms";
-        refuse(ctx, Answer.error(408, message, Outcome.NOT_APPLIED));
+        refuse(ctx, Response.error(408, message, Outcome.NOT_APPLIED));
     }
 
     @Override
-    protected void forget() {
+    protected void discardRequest() {
         takeBody();
     }
 
@@ -161,17 +161,17 @@ final class HttpConnection extends Conversation {
         }
     }
 
-    private Answer malformed(Throwable cause) {
+    private Response malformed(Throwable cause) {
         if (cause instanceof TooLongHttpLineException) {
             return tooLong(414, "request line", limits.lineBytes());
         }
         if (cause instanceof TooLongHttpHeaderException) {
             return tooLong(431, "header", limits.headerBytes());
         }
-        return Answer.error(400, "this is not HTTP/1.1: " + cause.getMessage(), Outcome.NOT_APPLIED);
+        return Response.error(400, "this is not HTTP/1.1: " + cause.getMessage(), Outcome.NOT_APPLIED);
     }
 
-    private static Answer tooLong(int status, String what, int limit) {
-        return Answer.error(status, "the " + what + " is longer than " + limit + " bytes", Outcome.NOT_APPLIED);
+    private static Response tooLong(int status, String what, int limit) {
+        return Response.error(status, "the " + what + " is longer than " + limit + " bytes", Outcome.NOT_APPLIED);
     }
 }

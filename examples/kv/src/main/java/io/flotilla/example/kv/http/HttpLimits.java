@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.http;
 
-import io.flotilla.example.kv.server.Patience;
+import io.flotilla.example.kv.server.ClientTimeouts;
 
 /**
  * Limits on HTTP clients.
@@ -20,15 +20,15 @@ public record HttpLimits(
     public static final HttpLimits DEFAULT =
             new HttpLimits(4 * 1024, 8 * 1024, 3 * 1024 * 1024 + 4 * 1024, 1024, 20_000, 60_000, 40_000);
 
-    Patience patience() {
-        return new Patience(requestMs, idleMs, writeMs);
+    ClientTimeouts timeouts() {
+        return new ClientTimeouts(requestMs, idleMs, writeMs);
     }
 
     public HttpLimits withBodyBytes(int bytes) {
         return new HttpLimits(lineBytes, headerBytes, bytes, connections, requestMs, idleMs, writeMs);
     }
 
-    public HttpLimits withTimesMs(int request, int idle, int write) {
+    public HttpLimits withTimeoutsMs(int request, int idle, int write) {
         return new HttpLimits(lineBytes, headerBytes, bodyBytes, connections, request, idle, write);
     }
 

@@ -5,9 +5,9 @@ import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.SeedInfo;
 import io.flotilla.example.kv.security.PortSecurity;
-import io.flotilla.example.kv.server.Conversation;
+import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.Listener;
-import io.flotilla.example.kv.server.SenderWatch;
+import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelPipeline;
@@ -37,7 +37,7 @@ public final class HttpServer implements AutoCloseable {
         this.limits = limits;
         this.security = security;
         try {
-            this.listener = loops.listen("HTTP", address, limits.connections(), this::greet);
+            this.listener = loops.listen("HTTP", address, limits.connections(), this::initialize);
         } catch (IOException e) {
             security.close();
             throw e;
@@ -60,8 +60,8 @@ public final class HttpServer implements AutoCloseable {
             InetSocketAddress address, PortSecurity security, Supplier<SeedInfo> seed, Supplier<String> reason)
             throws IOException {
         List<Route> routes = List.of(
-                Route.immediate("/healthz", Role.NONE, () -> Answer.DONE),
-                Route.immediate("/raft/seed", Role.READ, () -> Answer.ok(seed.get())));
+                Route.immediate("/healthz", Role.NONE, () -> Response.DONE),
+                Route.immediate("/raft/seed", Role.READ, () -> Response.ok(seed.get())));
         Route.Handler others = request -> {
             throw new BadRequestException(503, "this node has no cluster yet; " + reason.get());
         };
@@ -104,19 +104,19 @@ public final class HttpServer implements AutoCloseable {
         security.close();
     }
 
-    private void greet(ChannelPipeline pipeline, boolean oneTooMany) {
+    private void initialize(ChannelPipeline pipeline, boolean overLimit) {
         HttpRequestDecoder decoder = new HttpRequestDecoder(new HttpDecoderConfig()
                 .setMaxInitialLineLength(limits.lineBytes())
                 .setMaxHeaderSize(limits.headerBytes())
                 .setMaxChunkSize(CHUNK_BYTES));
-        SenderWatch watch = new SenderWatch(limits.patience());
+        TimeoutHandler watch = new TimeoutHandler(limits.timeouts());
         security.install(pipeline);
         pipeline.addLast(watch, decoder);
-        if (oneTooMany) {
+        if (overLimit) {
             String message = "all " + limits.connections() + " connections are in use";
-            Answer answer = Answer.error(503, message, Outcome.NOT_APPLIED);
-            pipeline.addLast(
-                    Conversation.farewell(watch, AnswerCodec.encode(answer, AnswerCodec.Connection.ENDS, false)));
+            Response response = Response.error(503, message, Outcome.NOT_APPLIED);
+            pipeline.addLast(ClientConnection.rejecting(
+                    watch, ResponseCodec.encode(response, ResponseCodec.Connection.CLOSE, false)));
         } else {
             pipeline.addLast(new FlowControlHandler(), new HttpConnection(router, limits, memory, watch));
         }

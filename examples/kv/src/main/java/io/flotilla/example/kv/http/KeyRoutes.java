@@ -31,7 +31,7 @@ final class KeyRoutes {
                 new Route("GET", "/raft/keys", Role.READ, this::scan));
     }
 
-    private CompletableFuture<Answer> get(Request request) throws BadRequestException {
+    private CompletableFuture<Response> get(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().only("key", "sync", "raw");
         byte[] key = keyOf(parameters);
         boolean raw = parameters.isTrue("raw");
@@ -39,7 +39,7 @@ final class KeyRoutes {
                 .thenApply(value -> value(value, raw).withRevision(value.revision()));
     }
 
-    private CompletableFuture<Answer> put(Request request) throws BadRequestException {
+    private CompletableFuture<Response> put(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().only("key", "val", "ifRevision");
         byte[] key = keyOf(parameters);
         byte[] value = parameters.require("val");
@@ -51,22 +51,22 @@ final class KeyRoutes {
         }
         return parameters.get("ifRevision") != null
                 ? swap(key, value, parameters.number("ifRevision"))
-                : service.put(key, value).thenApply(Answer.DONE::withRevision);
+                : service.put(key, value).thenApply(Response.DONE::withRevision);
     }
 
-    private CompletableFuture<Answer> delete(Request request) throws BadRequestException {
+    private CompletableFuture<Response> delete(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().only("key", "ifRevision");
         byte[] key = keyOf(parameters);
         return parameters.get("ifRevision") != null
                 ? swap(key, null, parameters.number("ifRevision"))
-                : service.delete(key).thenApply(Answer.DONE::withRevision);
+                : service.delete(key).thenApply(Response.DONE::withRevision);
     }
 
-    private CompletableFuture<Answer> swap(byte[] key, byte @Nullable [] value, long ifRevision) {
+    private CompletableFuture<Response> swap(byte[] key, byte @Nullable [] value, long ifRevision) {
         return service.compareAndSet(key, value, ifRevision)
                 .thenApply(swap -> (swap.applied()
-                                ? Answer.DONE
-                                : Answer.json(
+                                ? Response.DONE
+                                : Response.json(
                                         412,
                                         new Mismatch(412, swap.mismatch(ifRevision), "not_applied", swap.revision())))
                         .withRevision(swap.revision()));
@@ -75,16 +75,16 @@ final class KeyRoutes {
     /** The body of a 412. */
     record Mismatch(int code, String msg, String outcome, long revision) {}
 
-    private CompletableFuture<Answer> batch(Request request) throws BadRequestException {
+    private CompletableFuture<Response> batch(Request request) throws BadRequestException {
         if (!request.query().isEmpty()) {
             throw new BadRequestException("/raft/batch takes no parameters; send the operations as JSON in the body");
         }
         List<KvBatch.Op> ops = BatchJson.parse(request.body());
         Router.authorize(request, ops.stream().allMatch(op -> op.kind() == KvBatch.Kind.GET) ? Role.READ : Role.WRITE);
-        return service.batch(ops).thenApply(results -> BatchJson.answer(ops, results));
+        return service.batch(ops).thenApply(results -> BatchJson.toResponse(ops, results));
     }
 
-    private CompletableFuture<Answer> scan(Request request) throws BadRequestException {
+    private CompletableFuture<Response> scan(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().only("prefix", "after", "limit", "sync");
         long limit = parameters.orEmpty("limit").length == 0 ? RequestLimits.DEFAULT_PAGE : parameters.number("limit");
         return service.scan(
@@ -102,19 +102,19 @@ final class KeyRoutes {
                                     })
                                     .toList());
                     result.put("next", page.more() ? new String(page.lastKey(), UTF_8) : null);
-                    return Answer.ok(result);
+                    return Response.ok(result);
                 });
     }
 
-    private static Answer value(KvValue found, boolean raw) {
+    private static Response value(KvValue found, boolean raw) {
         byte[] bytes = found.value();
         if (raw) {
-            return bytes == null ? Answer.ABSENT : Answer.raw(bytes);
+            return bytes == null ? Response.ABSENT : Response.raw(bytes);
         }
         Map<String, @Nullable Object> result = new LinkedHashMap<>();
         result.put("value", bytes == null ? null : new String(bytes, UTF_8));
         result.put("revision", found.revision());
-        return Answer.ok(result);
+        return Response.ok(result);
     }
 
     private static byte[] keyOf(Parameters parameters) throws BadRequestException {

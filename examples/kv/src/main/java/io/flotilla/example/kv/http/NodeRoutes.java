@@ -24,67 +24,67 @@ final class NodeRoutes {
 
     List<Route> routes() {
         return List.of(
-                Route.immediate("/raft/info", Role.READ, () -> Answer.ok(info())),
+                Route.immediate("/raft/info", Role.READ, () -> Response.ok(info())),
                 Route.immediate(
                         "/raft/members",
                         Role.READ,
-                        () -> Answer.ok(service.deployment().fields())),
+                        () -> Response.ok(service.deployment().fields())),
                 new Route("POST", "/raft/join", Role.ADMIN, this::join),
                 new Route("DELETE", "/raft/del", Role.ADMIN, this::remove),
                 new Route("POST", "/raft/cancel", Role.ADMIN, this::cancel),
                 new Route("POST", "/raft/resume", Role.ADMIN, this::resume),
-                Route.immediate("/healthz", Role.NONE, () -> Answer.DONE),
+                Route.immediate("/healthz", Role.NONE, () -> Response.DONE),
                 Route.immediate("/readyz", Role.NONE, this::readiness));
     }
 
-    private CompletableFuture<Answer> join(Request request) throws BadRequestException {
+    private CompletableFuture<Response> join(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().only("addr", "host", "store", "zone");
         HostParameters host = HostParameters.of(parameters);
         return service.join(
                         host.requiredAddress(), host.id(), host.store(), new String(parameters.orEmpty("zone"), UTF_8))
-                .thenApply(NodeRoutes::answer);
+                .thenApply(NodeRoutes::toResponse);
     }
 
-    private CompletableFuture<Answer> remove(Request request) throws BadRequestException {
+    private CompletableFuture<Response> remove(Request request) throws BadRequestException {
         HostParameters host = HostParameters.of(request.parameters().only("addr", "host", "store"));
         if ((host.address() == null) == (host.id() == null)) {
             throw new BadRequestException("give exactly one of the parameters \"addr\" and \"host\"");
         }
-        return service.remove(host.address(), host.id()).thenApply(NodeRoutes::answer);
+        return service.remove(host.address(), host.id()).thenApply(NodeRoutes::toResponse);
     }
 
-    private CompletableFuture<Answer> cancel(Request request) throws BadRequestException {
+    private CompletableFuture<Response> cancel(Request request) throws BadRequestException {
         if (!request.parameters().isEmpty()) {
             throw new BadRequestException("/raft/cancel takes no parameters; it cancels all pending changes");
         }
-        return service.cancel().thenApply(NodeRoutes::answer);
+        return service.cancel().thenApply(NodeRoutes::toResponse);
     }
 
-    private CompletableFuture<Answer> resume(Request request) throws BadRequestException {
+    private CompletableFuture<Response> resume(Request request) throws BadRequestException {
         String group = request.parameters().only("group").text("group");
         try {
-            return service.resume(Long.parseLong(group)).thenApply(nothing -> Answer.DONE);
+            return service.resume(Long.parseLong(group)).thenApply(nothing -> Response.DONE);
         } catch (NumberFormatException e) {
             throw new BadRequestException("parameter \"group\" must be the number of a group, not \"" + group + "\"");
         }
     }
 
-    private static Answer answer(MemberChange change) {
+    private static Response toResponse(MemberChange change) {
         return switch (change.state()) {
-            case DONE -> Answer.ok(change.words(), change.detail());
-            case UNDER_WAY -> Answer.accepted(change.words(), change.detail());
-            case CONFLICT -> Answer.error(409, change.words(), Outcome.NOT_APPLIED);
-            case UNKNOWN -> Answer.error(404, change.words(), Outcome.NOT_APPLIED);
+            case DONE -> Response.ok(change.message(), change.detail());
+            case IN_PROGRESS -> Response.accepted(change.message(), change.detail());
+            case CONFLICT -> Response.error(409, change.message(), Outcome.NOT_APPLIED);
+            case UNKNOWN -> Response.error(404, change.message(), Outcome.NOT_APPLIED);
         };
     }
 
-    private Answer readiness() {
+    private Response readiness() {
         String reason = service.notReady();
         String warnings = String.join("; ", service.warnings());
         if (reason.isEmpty()) {
-            return Answer.ok("OK", warnings);
+            return Response.ok("OK", warnings);
         }
-        return Answer.error(503, warnings.isEmpty() ? reason : reason + "\n" + warnings, Outcome.NOT_APPLIED);
+        return Response.error(503, warnings.isEmpty() ? reason : reason + "\n" + warnings, Outcome.NOT_APPLIED);
     }
 
     /** Returns the body of {@code /raft/info}: mraft's fields under their original names, and further ones. */

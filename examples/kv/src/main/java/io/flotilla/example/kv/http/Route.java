@@ -12,12 +12,12 @@ import java.util.function.Supplier;
 record Route(String method, String path, Role role, Handler handler) {
     /** Starts a request. If it throws, the request had no effect. */
     interface Handler {
-        CompletableFuture<Answer> answer(Request request) throws BadRequestException;
+        CompletableFuture<Response> handle(Request request) throws BadRequestException;
     }
 
     /** A GET route that responds synchronously. */
-    static Route immediate(String path, Role role, Supplier<Answer> answer) {
-        return new Route("GET", path, role, request -> CompletableFuture.completedFuture(answer.get()));
+    static Route immediate(String path, Role role, Supplier<Response> response) {
+        return new Route("GET", path, role, request -> CompletableFuture.completedFuture(response.get()));
     }
 
     boolean isRead() {

@@ -66,33 +66,33 @@ final class Router {
     }
 
     /** Handles a request. Never throws, and the future never fails. */
-    CompletableFuture<Answer> answer(Request request) {
+    CompletableFuture<Response> handle(Request request) {
         try {
             List<Route> routes = byPath.get(request.path());
             if (routes == null) {
                 checkHost(request);
-                return fallback.answer(request);
+                return fallback.handle(request);
             }
             Route route = choose(routes, request);
-            CompletableFuture<Answer> answer = run(route, request);
+            CompletableFuture<Response> response = run(route, request);
             return route.role() != Role.ADMIN
-                    ? answer
-                    : answer.whenComplete((given, never) -> audit(route, request, given));
+                    ? response
+                    : response.whenComplete((given, never) -> audit(route, request, given));
         } catch (BadRequestException e) {
             return CompletableFuture.completedFuture(Failures.ofRead(e));
         }
     }
 
-    private CompletableFuture<Answer> run(Route route, Request request) {
+    private CompletableFuture<Response> run(Route route, Request request) {
         try {
             checkHost(request);
             if (!route.isRead() && request.sender().crossOrigin()) {
                 throw new BadRequestException(403, "cross-origin writes from browsers are refused");
             }
             authorize(request, route.role());
-            return route.handler().answer(request).exceptionally(route.isRead() ? Failures::ofRead : Failures::ofWrite);
+            return route.handler().handle(request).exceptionally(route.isRead() ? Failures::ofRead : Failures::ofWrite);
         } catch (BadRequestException | RuntimeException e) {
-            Answer refusal = Failures.ofRead(e); // the request had no effect
+            Response refusal = Failures.ofRead(e); // the request had no effect
             return CompletableFuture.completedFuture(
                     refusal.status() == 401 ? refusal.with("www-authenticate", "Bearer") : refusal);
         }
@@ -130,7 +130,7 @@ final class Router {
                         .collect(Collectors.joining(", ")));
     }
 
-    private CompletableFuture<Answer> unknown(Request request) throws BadRequestException {
+    private CompletableFuture<Response> unknown(Request request) throws BadRequestException {
         throw new BadRequestException(
                 404,
                 "unknown path " + request.path() + "; valid paths: "
@@ -140,11 +140,11 @@ final class Router {
     }
 
     /** Only known parameters are logged, as JSON: a client can neither leak a secret nor forge a line. */
-    private void audit(Route route, Request request, Answer answer) {
+    private void audit(Route route, Request request, Response response) {
         if (request.sender().caller().role() == Role.NONE && !admitsAnonymousLine()) {
             return;
         }
-        if (route.isRead() && answer.status() == 200) {
+        if (route.isRead() && response.status() == 200) {
             return; // the pages of a backup whose start was logged
         }
         Map<String, Object> shown = new TreeMap<>(request.auditDetails());
@@ -169,7 +169,7 @@ final class Router {
                 route.method(),
                 route.path(),
                 Json.write(shown),
-                answer.status());
+                response.status());
     }
 
     /** Anyone can send such requests, so they must not be able to fill the disk. */

@@ -3,8 +3,8 @@
  * in order, one at a time. Nothing blocks an event loop.
  *
  * <pre>
- *   bytes ─▶ SenderWatch ─▶ HTTP codec ─▶ one message at a time ─▶ HttpConnection ─▶ Router ─▶ KvService
- *                                                                        ◀── Answer ◀──┘
+ *   bytes ─▶ TimeoutHandler ─▶ HTTP codec ─▶ one message at a time ─▶ HttpConnection ─▶ Router ─▶ KvService
+ *                                                                         ◀── Response ◀──┘
  * </pre>
  */
 @NullMarked

@@ -15,20 +15,20 @@ import org.jspecify.annotations.Nullable;
 public final class AddressBook {
     private final NodeHost host;
     /** Addresses from the settings and from join requests. */
-    private SortedMap<String, String> told;
+    private SortedMap<String, String> configured;
 
     private final Map<String, String> leaving = new TreeMap<>();
 
     /** @param addresses the addresses that {@code host} was opened with, by host id */
     public AddressBook(NodeHost host, Map<String, String> addresses) {
         this.host = host;
-        this.told = new TreeMap<>(addresses);
+        this.configured = new TreeMap<>(addresses);
     }
 
     /** Returns all known addresses by host id. */
     public synchronized SortedMap<String, String> addresses() {
         SortedMap<String, String> all = new TreeMap<>(leaving);
-        all.putAll(told);
+        all.putAll(configured);
         all.putAll(host.addresses());
         return all;
     }
@@ -58,11 +58,11 @@ public final class AddressBook {
         if (address.equals(addresses().get(hostId))) {
             return;
         }
-        SortedMap<String, String> next = new TreeMap<>(told);
+        SortedMap<String, String> next = new TreeMap<>(configured);
         next.values().removeIf(address::equals);
         next.put(hostId, address);
         host.setAddresses(next);
-        told = next;
+        configured = next;
     }
 
     /** Keeps a host known after it has left, so that polling its removal ends with success. */

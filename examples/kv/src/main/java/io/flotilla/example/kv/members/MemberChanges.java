@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberChanges {
     /** How long a request waits for its change to finish. */
-    private static final Duration PATIENCE = Duration.ofMillis(1_500);
+    private static final Duration WAIT_TIMEOUT = Duration.ofMillis(1_500);
 
     private final NodeHost host;
     private final String ownHostId;
@@ -45,23 +45,23 @@ public final class MemberChanges {
     /**
      * A membership change for all groups.
      *
-     * @param words describes the change in errors
+     * @param description describes the change in errors
      * @param each starts the change in one group
      * @param progress derives a group's progress from its membership
      * @param ifGone the progress to assume if this node no longer has a replica of the group
-     * @param underWay the result to report until the change is done
+     * @param pendingResult the result to report until the change is done
      */
     private record Change(
-            String words,
+            String description,
             LongFunction<CompletableFuture<Membership>> each,
             Function<Membership, Progress> progress,
             Progress ifGone,
-            String underWay) {}
+            String pendingResult) {}
 
     /** The progress of a change in one group. */
     private enum Progress {
-        NOT_BEGUN,
-        BEGUN,
+        NOT_STARTED,
+        STARTED,
         DONE
     }
 
@@ -89,19 +89,19 @@ public final class MemberChanges {
             Map<Long, Membership> now, String address, @Nullable String hostId, long store) {
         String id = hostId != null ? hostId : book.hostAt(address);
         if (id == null || (hostId == null && !isMember(now.values(), id) && !isConnected(id))) {
-            return answered(MemberChange.conflict("no known host is connected at " + address
+            return completed(MemberChange.conflict("no known host is connected at " + address
                     + "; add host=ID to the request, or start the node with --join"));
         }
         MemberChange refusal = refusal(now.values(), id, address);
         if (refusal != null) {
-            return answered(refusal);
+            return completed(refusal);
         }
         book.put(id, address);
-        return ask(new Change(
+        return start(new Change(
                 "add " + id,
-                group -> host.addMember(group, id, address, PATIENCE),
-                membership -> joined(membership, id, store),
-                Progress.NOT_BEGUN,
+                group -> host.addMember(group, id, address, WAIT_TIMEOUT),
+                membership -> joinProgress(membership, id, store),
+                Progress.NOT_STARTED,
                 "waits for " + id));
     }
 
@@ -113,7 +113,7 @@ public final class MemberChanges {
      */
     public CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId) {
         if (ownHostId.equals(idOf(address, hostId)) && isMemberOfNone()) {
-            return answered(MemberChange.done());
+            return completed(MemberChange.done());
         }
         return withCurrent(entries -> remove(membershipsOf(entries), address, hostId));
     }
@@ -122,7 +122,7 @@ public final class MemberChanges {
             Map<Long, Membership> now, @Nullable String address, @Nullable String hostId) {
         String id = idOf(address, hostId);
         if (id == null || !(isMember(now.values(), id) || book.addresses().containsKey(id))) {
-            return answered(MemberChange.unknown("no host is known "
+            return completed(MemberChange.unknown("no host is known "
                     + (hostId == null ? "at " + address : "as " + hostId) + "; known hosts: " + book.addresses()));
         }
 
@@ -131,17 +131,17 @@ public final class MemberChanges {
                     .anyMatch(member -> member.target() == MemberRole.VOTER
                             && !member.hostId().equals(id));
             if (!remains) {
-                return answered(MemberChange.conflict("host " + id + " is the last voter of group " + group.getKey()
+                return completed(MemberChange.conflict("host " + id + " is the last voter of group " + group.getKey()
                         + "; add another host first, or cancel pending removals with POST /raft/cancel"));
             }
         }
-        return ask(new Change(
+        return start(new Change(
                 "remove " + id,
                 group -> isMember(List.of(now.get(group)), id)
-                        ? host.removeMember(group, id, PATIENCE)
+                        ? host.removeMember(group, id, WAIT_TIMEOUT)
                         : CompletableFuture.completedFuture(now.get(group)),
-                membership -> left(membership, id),
-                id.equals(ownHostId) ? Progress.DONE : Progress.NOT_BEGUN,
+                membership -> removalProgress(membership, id),
+                id.equals(ownHostId) ? Progress.DONE : Progress.NOT_STARTED,
                 id + " is leaving"));
     }
 
@@ -157,7 +157,7 @@ public final class MemberChanges {
     private CompletableFuture<MemberChange> cancel(List<MembershipEntry> entries) {
         Map<Long, Membership> now = membershipsOf(entries);
         if (now.values().stream().anyMatch(Membership::isJoint)) {
-            return answered(MemberChange.conflict(pending(now.values())));
+            return completed(MemberChange.conflict(pending(now.values())));
         }
         boolean uniform = now.values().stream()
                         .map(each -> voters(each).keySet())
@@ -173,16 +173,16 @@ public final class MemberChanges {
         Change change = new Change(
                 "cancel the change",
                 group -> restoreVoters(group, entries.get((int) group)),
-                membership -> membership.isChanging() ? Progress.NOT_BEGUN : Progress.DONE,
-                Progress.NOT_BEGUN,
+                membership -> membership.isChanging() ? Progress.NOT_STARTED : Progress.DONE,
+                Progress.NOT_STARTED,
                 "");
-        return ask(change).thenApply(cancelled -> done);
+        return start(change).thenApply(cancelled -> done);
     }
 
     /** The expected index keeps this from undoing a change that completed after {@code entry} was read. */
     private CompletableFuture<Membership> restoreVoters(long group, MembershipEntry entry) {
         return entry.membership().isChanging()
-                ? host.reconfigure(group, voters(entry.membership()), entry.index(), PATIENCE)
+                ? host.reconfigure(group, voters(entry.membership()), entry.index(), WAIT_TIMEOUT)
                 : CompletableFuture.completedFuture(entry.membership());
     }
 
@@ -197,7 +197,7 @@ public final class MemberChanges {
             Function<List<MembershipEntry>, CompletableFuture<MemberChange>> action) {
         Map<Long, Membership> local = memberships();
         List<CompletableFuture<MembershipEntry>> reads = local.keySet().stream()
-                .map(group -> host.membership(group, PATIENCE))
+                .map(group -> host.membership(group, WAIT_TIMEOUT))
                 .toList();
         return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
                 .handleAsync(
@@ -260,16 +260,16 @@ public final class MemberChanges {
         return null;
     }
 
-    private CompletableFuture<MemberChange> ask(Change change) {
+    private CompletableFuture<MemberChange> start(Change change) {
         List<CompletableFuture<Membership>> results = new ArrayList<>();
         for (long group = 0; group < groups; group++) {
-            results.add(askOne(group, change));
+            results.add(startInGroup(group, change));
         }
         return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-                .handleAsync((all, failure) -> judge(results, change), executor);
+                .handleAsync((all, failure) -> summarize(results, change), executor);
     }
 
-    private static CompletableFuture<Membership> askOne(long group, Change change) {
+    private static CompletableFuture<Membership> startInGroup(long group, Change change) {
         try {
             return change.each.apply(group);
         } catch (FlotillaException e) {
@@ -281,11 +281,11 @@ public final class MemberChanges {
      * Derives the result from the groups' memberships, because a call that timed out may still have started the
      * change.
      */
-    private MemberChange judge(List<CompletableFuture<Membership>> results, Change change) {
+    private MemberChange summarize(List<CompletableFuture<Membership>> results, Change change) {
         boolean done = true;
         for (int group = 0; group < groups; group++) {
             Progress progress = progressOf(group, results.get(group), change);
-            if (progress == Progress.NOT_BEGUN) {
+            if (progress == Progress.NOT_STARTED) {
                 String why = results.get(group)
                         .handle((membership, failure) -> failure == null
                                 ? "its leader has not connected to that host yet; check that the host runs at its address"
@@ -293,15 +293,16 @@ public final class MemberChanges {
                         .join();
                 throw new FlotillaException.Unavailable(
                         Outcome.UNKNOWN,
-                        "group " + group + " has not started to " + change.words + ": " + why + "; retry the request",
+                        "group " + group + " has not started to " + change.description + ": " + why
+                                + "; retry the request",
                         null);
             }
             done &= progress == Progress.DONE;
         }
         return done
                 ? MemberChange.done()
-                : MemberChange.underWay(
-                        change.underWay, pending(localMemberships().values()));
+                : MemberChange.inProgress(
+                        change.pendingResult, pending(localMemberships().values()));
     }
 
     private Progress progressOf(long group, CompletableFuture<Membership> result, Change change) {
@@ -315,7 +316,7 @@ public final class MemberChanges {
         }
     }
 
-    private static Progress joined(Membership membership, String id, long store) {
+    private static Progress joinProgress(Membership membership, String id, long store) {
         Member newest = null;
         for (Member member : membership.members().values()) {
             newest = member.hostId().equals(id) && member.target() == MemberRole.VOTER ? member : newest;
@@ -323,19 +324,19 @@ public final class MemberChanges {
         boolean waits = newest != null && newest.role() == MemberRole.LEARNER;
         if (newest == null
                 || (store != 0 && newest.storeIncarnation() != store && !(waits && newest.storeIncarnation() == 0))) {
-            return Progress.NOT_BEGUN;
+            return Progress.NOT_STARTED;
         }
-        return waits || membership.isChanging() ? Progress.BEGUN : Progress.DONE;
+        return waits || membership.isChanging() ? Progress.STARTED : Progress.DONE;
     }
 
-    private static Progress left(Membership membership, String id) {
+    private static Progress removalProgress(Membership membership, String id) {
         if (membership.members().values().stream()
                 .noneMatch(member -> member.hostId().equals(id))) {
             return Progress.DONE;
         }
         boolean stays = membership.members().values().stream()
                 .anyMatch(member -> member.hostId().equals(id) && member.target() != MemberRole.LEAVING);
-        return stays ? Progress.NOT_BEGUN : Progress.BEGUN;
+        return stays ? Progress.NOT_STARTED : Progress.STARTED;
     }
 
     /** @throws FlotillaException.Unavailable if this node is not a member of every group */
@@ -383,7 +384,7 @@ public final class MemberChanges {
                 .anyMatch(member -> member.hostId().equals(id));
     }
 
-    private static CompletableFuture<MemberChange> answered(MemberChange change) {
+    private static CompletableFuture<MemberChange> completed(MemberChange change) {
         return CompletableFuture.completedFuture(change);
     }
 }

@@ -49,7 +49,7 @@ final class AddressRefresh implements Runnable {
             }
         });
         for (HostPort address : config.cluster().seeds()) {
-            SeedInfo seed = missing.isEmpty() ? null : ask(address);
+            SeedInfo seed = missing.isEmpty() ? null : querySeed(address);
             if (seed != null && seed.member() && seed.deployment().equals(config.deployment())) {
                 seed.addresses().forEach((id, at) -> {
                     if (missing.remove(id)) {
@@ -60,7 +60,7 @@ final class AddressRefresh implements Runnable {
         }
     }
 
-    private @Nullable SeedInfo ask(HostPort seed) {
+    private @Nullable SeedInfo querySeed(HostPort seed) {
         try {
             return client.seed(seed);
         } catch (JoinException e) {

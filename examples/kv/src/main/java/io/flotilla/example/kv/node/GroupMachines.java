@@ -38,7 +38,7 @@ public final class GroupMachines implements ReplicaResolver, AutoCloseable {
             return null;
         }
         try {
-            store().forget(groupId);
+            store().deleteGroup(groupId);
             return factory(store());
         } catch (KvStoreException e) {
             throw new IllegalStateException(e.getMessage(), e);
@@ -47,7 +47,7 @@ public final class GroupMachines implements ReplicaResolver, AutoCloseable {
 
     @Override
     public void deleteState(long groupId, long replicaId) throws KvStoreException {
-        store().forget(groupId);
+        store().deleteGroup(groupId);
     }
 
     @Override

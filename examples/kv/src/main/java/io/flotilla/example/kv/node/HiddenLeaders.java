@@ -48,24 +48,24 @@ final class HiddenLeaders {
      * Queries each unresponsive node through a few responsive ones, and drops the results for all other nodes. Does
      * not block.
      */
-    void poll(List<String> silent, List<String> answering) {
-        relays.keySet().retainAll(silent);
+    void poll(List<String> unresponsive, List<String> responsive) {
+        relays.keySet().retainAll(unresponsive);
         round++;
-        for (String node : silent) {
+        for (String node : unresponsive) {
             if (inFlight.add(node)) {
-                ask(node, answering);
+                queryThroughRelays(node, responsive);
             }
         }
     }
 
     /** Starts with the relay that worked last, so that the result is stable; the others take turns. */
-    private void ask(String node, List<String> answering) {
-        int last = answering.indexOf(relayOf(node));
+    private void queryThroughRelays(String node, List<String> responsive) {
+        int last = responsive.indexOf(relayOf(node));
         int first = last >= 0 ? last : round;
         CompletableFuture<String> found = new CompletableFuture<>();
-        CompletableFuture<?>[] answers = new CompletableFuture<?>[Math.min(MAX_RELAYS, answering.size())];
+        CompletableFuture<?>[] answers = new CompletableFuture<?>[Math.min(MAX_RELAYS, responsive.size())];
         for (int i = 0; i < answers.length; i++) {
-            String relay = answering.get(Math.floorMod(first + i, answering.size()));
+            String relay = responsive.get(Math.floorMod(first + i, responsive.size()));
             answers[i] = calls.call(relay, RELAY, node.getBytes(UTF_8), RELAY_TIMEOUT)
                     .thenAccept(answer -> found.complete(answer[0] == 1 ? relay : ""));
         }

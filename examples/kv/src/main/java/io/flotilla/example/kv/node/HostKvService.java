@@ -145,14 +145,14 @@ public final class HostKvService implements KvService {
 
     /** Adds any obstacle that other nodes report, such as a full disk, to the result of an unfinished change. */
     private CompletableFuture<MemberChange> withObstacle(MemberChange change) {
-        if (change.state() != MemberChange.State.UNDER_WAY) {
+        if (change.state() != MemberChange.State.IN_PROGRESS) {
             return CompletableFuture.completedFuture(change);
         }
         return host.placement().observe(OBSERVE_TIMEOUT).handle((view, failure) -> {
             String obstacle = view == null ? "" : MoveProgress.obstacle(view);
             return obstacle.isEmpty()
                     ? change
-                    : MemberChange.underWay(change.words(), change.detail() + ". " + obstacle);
+                    : MemberChange.inProgress(change.message(), change.detail() + ". " + obstacle);
         });
     }
 

@@ -37,7 +37,7 @@ public final class HostWiring {
             KvConfig config, TransportFactory transport, GroupMachines machines, KvMetrics metrics) {
         return builder(config, transport)
                 .resolver(machines)
-                .joining(!config.isFounder())
+                .joining(!config.isInitialMember())
                 .placement(true)
                 .leaderBalancing(LeaderBalancing.DEFAULT)
                 .metrics(metrics.engine())
@@ -75,14 +75,14 @@ public final class HostWiring {
 
     /** Returns the configuration of an initial member's replica. Replica ids follow the order of the host ids. */
     public static GroupConfig group(KvConfig config, long groupId) {
-        Map<Long, String> founders = new TreeMap<>();
+        Map<Long, String> initialMembers = new TreeMap<>();
         long mine = 0;
         for (String hostId : config.members().keySet()) {
-            long replicaId = founders.size() + 1L;
-            founders.put(replicaId, hostId);
+            long replicaId = initialMembers.size() + 1L;
+            initialMembers.put(replicaId, hostId);
             mine = hostId.equals(config.hostId()) ? replicaId : mine;
         }
-        return GroupConfig.founding(groupId, mine, founders);
+        return GroupConfig.founding(groupId, mine, initialMembers);
     }
 
     public static NettyTransportConfig transport(KvConfig config) {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Joins an existing cluster: fetches its settings from a member ({@link #introduce}), then asks to be added to every
+ * Joins an existing cluster: fetches its settings from a member ({@link #fetchClusterInfo}), then asks to be added to every
  * group. The request is retried until it is accepted and is not recorded after that, so a removed node stays removed
  * when it restarts.
  */
@@ -33,14 +33,14 @@ public final class Joining implements AutoCloseable {
     private final MemberClient member;
     private final ScheduledExecutorService rounds;
 
-    private volatile String words;
+    private volatile String problem;
 
     /** @param store incarnation of this host's log store */
     public Joining(KvConfig config, long store) throws IOException {
         this.config = config;
         this.store = store;
         this.member = new MemberClient(config);
-        this.words = "waiting for " + config.join() + " to accept the join request";
+        this.problem = "waiting for " + config.join() + " to accept the join request";
         this.rounds = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, "kv-join");
             thread.setDaemon(true);
@@ -54,10 +54,10 @@ public final class Joining implements AutoCloseable {
      * @param timeout how long to retry while the member is unreachable or still starting
      * @throws JoinException on timeout, or if this host's settings conflict with the cluster's
      */
-    public static KvConfig introduce(KvConfig config, Duration timeout) throws IOException {
-        Map.Entry<HostPort, Deployment> answer = awaitDeployment(config, timeout);
-        HostPort asked = answer.getKey();
-        Deployment found = answer.getValue();
+    public static KvConfig fetchClusterInfo(KvConfig config, Duration timeout) throws IOException {
+        Map.Entry<HostPort, Deployment> response = awaitDeployment(config, timeout);
+        HostPort asked = response.getKey();
+        Deployment found = response.getValue();
         if (!config.deployment().equals(KvConfig.ANY_DEPLOYMENT)
                 && !config.deployment().equals(found.deployment())) {
             throw new JoinException("the deployment at " + asked + " is \"" + found.deployment()
@@ -82,11 +82,11 @@ public final class Joining implements AutoCloseable {
             hosts.put(host.id(), parse(host, asked));
         }
         hosts.put(config.hostId(), config.address());
-        return config.introduced(found.deployment(), hosts, found.groups());
+        return config.withClusterInfo(found.deployment(), hosts, found.groups());
     }
 
     /** Asks the seeds in turn, and returns the first answer. */
-    private static Map.Entry<HostPort, Deployment> askAny(MemberClient member, List<HostPort> seeds)
+    private static Map.Entry<HostPort, Deployment> fetchFromAnySeed(MemberClient member, List<HostPort> seeds)
             throws JoinException {
         HostPort seed = seeds.get(0);
         try {
@@ -95,7 +95,7 @@ public final class Joining implements AutoCloseable {
             if (seeds.size() == 1 || !e.isRetryable()) {
                 throw e;
             }
-            return askAny(member, seeds.subList(1, seeds.size()));
+            return fetchFromAnySeed(member, seeds.subList(1, seeds.size()));
         }
     }
 
@@ -105,7 +105,7 @@ public final class Joining implements AutoCloseable {
         long startNs = System.nanoTime();
         for (boolean first = true; ; first = false) {
             try {
-                return askAny(member, config.cluster().seeds());
+                return fetchFromAnySeed(member, config.cluster().seeds());
             } catch (JoinException e) {
                 if (!e.isRetryable() || System.nanoTime() - startNs >= timeout.toNanos()) {
                     throw e;
@@ -125,15 +125,16 @@ public final class Joining implements AutoCloseable {
      * @throws JoinException if this host is not a member of the cluster that answers
      */
     public static void verify(KvConfig config) throws IOException {
-        Map.Entry<HostPort, Deployment> answer;
+        Map.Entry<HostPort, Deployment> response;
         try {
-            answer = askAny(new MemberClient(config), config.cluster().seeds());
+            response =
+                    fetchFromAnySeed(new MemberClient(config), config.cluster().seeds());
         } catch (JoinException e) {
             LOG.warn("restarting in the cluster recorded in data.dir; cannot verify --join: {}", e.getMessage());
             return;
         }
-        HostPort asked = answer.getKey();
-        Deployment found = answer.getValue();
+        HostPort asked = response.getKey();
+        Deployment found = response.getValue();
         if (!found.deployment().equals(config.deployment()) || found.host(config.hostId()) == null) {
             throw new JoinException("host " + config.hostId() + " is not a member of the cluster at " + asked
                     + ": it was removed, or data.dir " + config.dataDir()
@@ -153,12 +154,12 @@ public final class Joining implements AutoCloseable {
 
     /** Starts to send join requests. Call it after all replicas have started. */
     public void start() {
-        rounds.execute(this::ask);
+        rounds.execute(this::sendJoinRequest);
     }
 
     /** Returns why the join request is not accepted yet; empty once it is. */
-    String words() {
-        return words;
+    String problem() {
+        return problem;
     }
 
     @Override
@@ -166,36 +167,36 @@ public final class Joining implements AutoCloseable {
         rounds.shutdownNow();
     }
 
-    private void ask() {
+    private void sendJoinRequest() {
         List<HostPort> seeds = config.cluster().seeds();
         HostPort asked = seeds.get(attempts++ % seeds.size());
         try {
-            HttpResponse<String> answer = member.join(asked, config, store);
-            if (answer.statusCode() == 200 || answer.statusCode() == 202) {
+            HttpResponse<String> response = member.join(asked, config, store);
+            if (response.statusCode() == 200 || response.statusCode() == 202) {
                 NodeRecord.write(config, null);
                 LOG.info("deployment {} accepted the join request", config.deployment());
-                words = "";
+                problem = "";
                 rounds.shutdown();
                 return;
             }
-            tell(
-                    answer.statusCode() == 503,
-                    "the node at " + asked + " has not accepted the join request yet, retrying: " + answer.body());
+            reportProblem(
+                    response.statusCode() == 503,
+                    "the node at " + asked + " has not accepted the join request yet, retrying: " + response.body());
         } catch (IOException e) {
-            tell(false, String.valueOf(e.getMessage()));
+            reportProblem(false, String.valueOf(e.getMessage()));
         }
         if (!rounds.isShutdown()) {
-            var unused = rounds.schedule(this::ask, PAUSE_MS, TimeUnit.MILLISECONDS);
+            var unused = rounds.schedule(this::sendJoinRequest, PAUSE_MS, TimeUnit.MILLISECONDS);
         }
     }
 
     /**
-     * @param usual whether the problem is expected: the groups' leaders must first complete a handshake with this host
+     * @param expected whether the problem is expected: the groups' leaders must first complete a handshake with this host
      */
-    private void tell(boolean usual, String problem) {
-        if (!problem.equals(words) && !rounds.isShutdown()) {
-            LOG.atLevel(usual ? Level.INFO : Level.WARN).log(problem);
-            words = problem;
+    private void reportProblem(boolean expected, String message) {
+        if (!message.equals(problem) && !rounds.isShutdown()) {
+            LOG.atLevel(expected ? Level.INFO : Level.WARN).log(message);
+            problem = message;
         }
     }
 }

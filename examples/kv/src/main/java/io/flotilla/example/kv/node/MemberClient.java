@@ -40,19 +40,19 @@ final class MemberClient {
 
     /** Asks a seed whether it belongs to a cluster. */
     SeedInfo seed(HostPort member) throws JoinException {
-        HttpResponse<String> answer = send(member, "GET", "/raft/seed");
-        if (answer.statusCode() == 404) {
+        HttpResponse<String> response = send(member, "GET", "/raft/seed");
+        if (response.statusCode() == 404) {
             Deployment older = deployment(member); // release 0.2 or earlier, whose nodes are always members
             return new SeedInfo("", older.deployment(), older.groups(), "", true, Map.of(), Map.of(), Map.of());
         }
         try {
             SeedInfo seed = new Gson()
                     .fromJson(
-                            StrictJson.object(JsonParser.parseString(answer.body()), "the answer")
+                            StrictJson.object(JsonParser.parseString(response.body()), "the answer")
                                     .get("result"),
                             SeedInfo.class);
             if (seed == null || seed.initial() == null) {
-                throw new JoinException("the seed " + member + " answers with status " + answer.statusCode());
+                throw new JoinException("the seed " + member + " answers with status " + response.statusCode());
             }
             return seed;
         } catch (JsonParseException | FlotillaException e) {
@@ -66,21 +66,21 @@ final class MemberClient {
      * @throws JoinException if there is no response, or it does not come from a member
      */
     Deployment deployment(HostPort member) throws JoinException {
-        HttpResponse<String> answer = send(member, "GET", "/raft/members");
-        if (answer.statusCode() == 401 || answer.statusCode() == 403) {
+        HttpResponse<String> response = send(member, "GET", "/raft/members");
+        if (response.statusCode() == 401 || response.statusCode() == 403) {
             throw new JoinException(
                     "the node at " + member
                             + " refuses this node's credentials; set auth.token to an admin token, or use http.tls with a node certificate of that cluster");
         }
-        if (answer.statusCode() == 503) {
+        if (response.statusCode() == 503) {
             throw new JoinException(
-                    "the node at " + member + " cannot list the cluster's members: " + answer.body(), true);
+                    "the node at " + member + " cannot list the cluster's members: " + response.body(), true);
         }
         try {
-            return Deployment.read(answer.body());
+            return Deployment.read(response.body());
         } catch (IllegalArgumentException e) {
             throw new JoinException("the HTTP server at " + member + " is not a flotilla-kv node (status "
-                    + answer.statusCode() + ", " + e.getMessage() + "); --join needs the HTTP address of a member");
+                    + response.statusCode() + ", " + e.getMessage() + "); --join needs the HTTP address of a member");
         }
     }
 

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 public final class NodeParts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeParts.class);
     private static final int QUEUE = 4096;
-    private static final long UPKEEP_MS = 500;
+    private static final long HOUSEKEEPING_MS = 500;
 
     final ExecutorService adminPool = pool("kv-admin", 2);
     final AddressBook book;
@@ -58,7 +58,7 @@ public final class NodeParts implements AutoCloseable {
     private final LocalNode local;
     private final FailureWatch failures;
     private final @Nullable Joining joining;
-    private final ScheduledExecutorService upkeep =
+    private final ScheduledExecutorService housekeeping =
             Executors.newScheduledThreadPool(3, new DefaultThreadFactory("kv-upkeep", true));
 
     /** @param joins whether the node still has to send its join request */
@@ -108,7 +108,7 @@ public final class NodeParts implements AutoCloseable {
     /** Starts the replicas and the background work. Blocks. {@code thriftPort} may be {@link KvConfig#NO_PORT}. */
     public void start(int thriftPort) throws IOException {
         if (thriftPort != KvConfig.NO_PORT) {
-            local.servesThrift(thriftPort);
+            local.setThriftPort(thriftPort);
         }
         local.start(adminPool);
         local.warnings().forEach(warning -> LOG.warn("{}; {}", warning.message(), warning.remedy()));
@@ -127,7 +127,7 @@ public final class NodeParts implements AutoCloseable {
     }
 
     private void repeat(Runnable task) {
-        var unused = upkeep.scheduleWithFixedDelay(
+        var unused = housekeeping.scheduleWithFixedDelay(
                 () -> {
                     try {
                         task.run();
@@ -136,7 +136,7 @@ public final class NodeParts implements AutoCloseable {
                     }
                 },
                 0,
-                UPKEEP_MS,
+                HOUSEKEEPING_MS,
                 TimeUnit.MILLISECONDS);
     }
 
@@ -161,6 +161,6 @@ public final class NodeParts implements AutoCloseable {
             joining.close();
         }
         readiness.close();
-        List.of(upkeep, adminPool, readers).forEach(ExecutorService::shutdownNow);
+        List.of(housekeeping, adminPool, readers).forEach(ExecutorService::shutdownNow);
     }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Creates the host's transport and keeps a reference, so that the HTTP server can share its event loop. */
 public final class NodeTransport implements TransportFactory {
     private final TransportFactory factory;
-    private @Nullable NettyTransport made;
+    private @Nullable NettyTransport transport;
 
     public NodeTransport(NettyTransportConfig config) {
         this.factory = NettyTransport.factory(config);
@@ -21,16 +21,16 @@ public final class NodeTransport implements TransportFactory {
     @Override
     public Transport create(String deployment, String hostId, String listenAddress, Clock clock)
             throws TransportException {
-        Transport transport = factory.create(deployment, hostId, listenAddress, clock);
-        made = (NettyTransport) transport;
-        return transport;
+        Transport created = factory.create(deployment, hostId, listenAddress, clock);
+        transport = (NettyTransport) created;
+        return created;
     }
 
     /** Returns a server bootstrap on the host's event loop. The host must be open. */
     public ServerBootstrap serverOnLoops() {
-        if (made == null) {
+        if (transport == null) {
             throw new IllegalStateException("the host has not been opened");
         }
-        return made.serverOnLoops();
+        return transport.serverOnLoops();
     }
 }

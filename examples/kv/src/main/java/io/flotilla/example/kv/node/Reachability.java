@@ -27,15 +27,15 @@ final class Reachability {
      * A node that was responding promptly is unreachable after this long without a response. That is longer than an
      * election takes.
      */
-    private static final long SILENCE_NS = 4_000_000_000L;
+    private static final long UNREACHABLE_NS = 4_000_000_000L;
 
     /**
      * Pings queue behind writes, so under overload a round trip can grow by seconds from one ping to the next. The allowed
-     * wait therefore grows by this multiple of the slowest recent round trip, up to {@link #MAX_SILENCE_NS}.
+     * wait therefore grows by this multiple of the slowest recent round trip, up to {@link #MAX_UNREACHABLE_NS}.
      */
     private static final int ROUND_TRIPS = 4;
 
-    private static final long MAX_SILENCE_NS = 15_000_000_000L;
+    private static final long MAX_UNREACHABLE_NS = 15_000_000_000L;
 
     /** A slow round trip counts until a ping is answered this much later. */
     private static final long RECENT_NS = 10_000_000_000L;
@@ -78,16 +78,16 @@ final class Reachability {
 
     /** Whether the node may be about to become unreachable. */
     boolean isFailing(String node) {
-        return isSilentFor(node, FAILING_NS);
+        return isUnresponsiveFor(node, FAILING_NS);
     }
 
     boolean isUnreachable(String node) {
         RoundTrip recent = slowest.get(node);
         long extraNs = recent == null ? 0 : ROUND_TRIPS * recent.durationNs;
-        return isSilentFor(node, Math.min(MAX_SILENCE_NS, SILENCE_NS + extraNs));
+        return isUnresponsiveFor(node, Math.min(MAX_UNREACHABLE_NS, UNREACHABLE_NS + extraNs));
     }
 
-    private boolean isSilentFor(String node, long ns) {
+    private boolean isUnresponsiveFor(String node, long ns) {
         Long sinceNs = waitingSinceNs.get(node);
         return sinceNs != null && clockNs.getAsLong() - sinceNs >= ns;
     }

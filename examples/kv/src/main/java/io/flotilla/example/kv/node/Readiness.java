@@ -70,7 +70,7 @@ public final class Readiness implements AutoCloseable {
         this.host = host;
         this.reads = reads;
         this.groups = config.groups();
-        this.awaitsConfig = config.isFounder()
+        this.awaitsConfig = config.isInitialMember()
                 && config.cluster().needsConfig()
                 && config.members().size() >= config.cluster().replicas()
                 && host.groups().recorded().isEmpty();
@@ -230,7 +230,7 @@ public final class Readiness implements AutoCloseable {
 
     /** Returns advice for the operator, with a trailing space; or an empty string. */
     private String advice() {
-        String joins = joining == null ? "" : joining.words();
+        String joins = joining == null ? "" : joining.problem();
         if (!joins.isEmpty()) {
             return joins + ". ";
         }

@@ -94,7 +94,7 @@ public final class SeedDiscovery {
                         .write(config.dataDir());
             } else if (seeds.stream().anyMatch(SeedInfo::member)) {
                 try {
-                    return Joining.introduce(config, Duration.ZERO);
+                    return Joining.fetchClusterInfo(config, Duration.ZERO);
                 } catch (JoinException e) {
                     if (!e.isRetryable()) {
                         throw e;

@@ -81,7 +81,7 @@ final class Calls {
     }
 
     /** Handles the call in a frame. Never throws, and the future never fails. */
-    CompletableFuture<Reply> answer(byte[] frame, Caller caller) {
+    CompletableFuture<Reply> handle(byte[] frame, Caller caller) {
         TProtocol in;
         TMessage call;
         try {
@@ -130,7 +130,7 @@ final class Calls {
     }
 
     private CompletableFuture<Reply> get(TMessage call, KeyValue.get_args arguments, Caller caller) {
-        return begun(
+        return startAuthorized(
                         caller,
                         Role.READ,
                         () -> service.get(key(arguments.isSetKey(), arguments.getKey()), arguments.isLinearizable()))
@@ -145,7 +145,7 @@ final class Calls {
     }
 
     private CompletableFuture<Reply> put(TMessage call, KeyValue.put_args arguments, Caller caller) {
-        return begun(caller, Role.WRITE, () -> {
+        return startAuthorized(caller, Role.WRITE, () -> {
                     byte[] key = key(arguments.isSetKey(), arguments.getKey());
                     return service.put(key, value(arguments.isSetValue(), arguments.getValue()));
                 })
@@ -158,7 +158,7 @@ final class Calls {
     }
 
     private CompletableFuture<Reply> remove(TMessage call, KeyValue.remove_args arguments, Caller caller) {
-        return begun(caller, Role.WRITE, () -> service.delete(key(arguments.isSetKey(), arguments.getKey())))
+        return startAuthorized(caller, Role.WRITE, () -> service.delete(key(arguments.isSetKey(), arguments.getKey())))
                 .handle((revision, thrown) -> {
                     KeyValue.remove_result result = new KeyValue.remove_result();
                     if (thrown != null) {
@@ -173,7 +173,7 @@ final class Calls {
 
     private CompletableFuture<Reply> putIf(TMessage call, KeyValue.putIf_args arguments, Caller caller) {
         KeyValue.putIf_result result = new KeyValue.putIf_result();
-        return begun(
+        return startAuthorized(
                         caller,
                         Role.WRITE,
                         () -> service.compareAndSet(
@@ -189,7 +189,7 @@ final class Calls {
 
     private CompletableFuture<Reply> removeIf(TMessage call, KeyValue.removeIf_args arguments, Caller caller) {
         KeyValue.removeIf_result result = new KeyValue.removeIf_result();
-        return begun(
+        return startAuthorized(
                         caller,
                         Role.WRITE,
                         () -> service.compareAndSet(
@@ -222,7 +222,7 @@ final class Calls {
     private CompletableFuture<Reply> batch(TMessage call, KeyValue.batch_args arguments, Caller caller) {
         List<Op> ops = requireNonNullElse(arguments.getOps(), List.of());
         KeyValue.batch_result result = new KeyValue.batch_result();
-        return begun(
+        return startAuthorized(
                         caller,
                         ops.stream().allMatch(op -> op.getKind() == OpKind.GET) ? Role.READ : Role.WRITE,
                         () -> service.batch(
@@ -258,7 +258,7 @@ final class Calls {
     private CompletableFuture<Reply> scan(TMessage call, KeyValue.scan_args arguments, Caller caller) {
         KeyValue.scan_result result = new KeyValue.scan_result();
         byte[] none = {};
-        return begun(
+        return startAuthorized(
                         caller,
                         Role.READ,
                         () -> service.scan(
@@ -287,7 +287,7 @@ final class Calls {
 
     private CompletableFuture<Reply> leaders(TMessage call, Caller caller) {
         KeyValue.leaders_result result = new KeyValue.leaders_result();
-        return begun(caller, Role.READ, () -> service.admin().routes())
+        return startAuthorized(caller, Role.READ, () -> service.admin().routes())
                 .handle((routes, thrown) -> Reply.result(
                         call,
                         thrown != null
@@ -297,7 +297,8 @@ final class Calls {
     }
 
     /** Checks the caller's role and starts the call. An exception becomes a failed future. */
-    private static <T> CompletableFuture<T> begun(Caller caller, Role needed, Supplier<CompletableFuture<T>> call) {
+    private static <T> CompletableFuture<T> startAuthorized(
+            Caller caller, Role needed, Supplier<CompletableFuture<T>> call) {
         try {
             if (!caller.role().includes(needed)) {
                 throw new FlotillaException.InvalidRequest(caller.denial(needed));

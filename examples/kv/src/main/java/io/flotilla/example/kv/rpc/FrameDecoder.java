@@ -29,7 +29,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
     /** Memory reserved for the incomplete frame. */
     private int heldBytes;
 
-    private boolean lost;
+    private boolean discarding;
 
     /** A frame length that is out of range. */
     record BadLength(int length, TMessage call) {}
@@ -44,7 +44,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
 
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-        if (lost) {
+        if (discarding) {
             in.skipBytes(in.readableBytes());
             return;
         }
@@ -57,7 +57,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
             if (call == null) {
                 return; // the error has to carry the method name and sequence id
             }
-            lost = true;
+            discarding = true;
             in.skipBytes(in.readableBytes());
             out.add(new BadLength(length, call));
         } else if (in.readableBytes() >= LENGTH_BYTES + length) {
@@ -69,7 +69,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
             heldBytes = in.readableBytes();
         } else {
             TMessage call = header(in);
-            lost = true;
+            discarding = true;
             release();
             in.skipBytes(in.readableBytes());
             out.add(new NoMemory(call == null ? new TMessage() : call));

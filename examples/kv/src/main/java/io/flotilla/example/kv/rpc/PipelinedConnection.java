@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.rpc;
 
-import io.flotilla.example.kv.server.SenderWatch;
+import io.flotilla.example.kv.server.TimeoutHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
@@ -18,7 +18,7 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
     private static final int READ_BYTES = 1 << 20;
 
     private final Calls calls;
-    private final SenderWatch watch;
+    private final TimeoutHandler watch;
     private final Reply first;
     /** Calls whose reply has not been written out, and those of them whose reply is waiting for the socket. */
     private int open;
@@ -27,7 +27,7 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
     private boolean flushing;
     private boolean ending;
 
-    PipelinedConnection(Calls calls, SenderWatch watch, Reply first) {
+    PipelinedConnection(Calls calls, TimeoutHandler watch, Reply first) {
         this.calls = calls;
         this.watch = watch;
         this.first = first;
@@ -52,7 +52,7 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
         calls.pipelineBudget().addAndGet(-weight);
         open++;
         update(ctx);
-        calls.answer(frame, calls.access().identify(null, ctx.channel())).thenAccept(reply -> {
+        calls.handle(frame, calls.access().identify(null, ctx.channel())).thenAccept(reply -> {
             if (ctx.executor().inEventLoop()) {
                 write(ctx, reply, weight);
             } else {
@@ -85,7 +85,7 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void update(ChannelHandlerContext ctx) {
-        ending |= watch.endsWithNextAnswer();
+        ending |= watch.closesAfterNextResponse();
         if (open == 0 && ending) {
             ctx.close();
             return;
@@ -111,7 +111,7 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
     @Override
     @SuppressWarnings("ReferenceEquality") // a marker
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-        if (event == SenderWatch.TOO_SLOW || event instanceof ChannelInputShutdownEvent) {
+        if (event == TimeoutHandler.REQUEST_TIMEOUT || event instanceof ChannelInputShutdownEvent) {
             end(ctx);
         }
     }

@@ -43,18 +43,18 @@ record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last) {
 
     /** Encodes the reply as a frame. */
     ByteBuf frame() {
-        TMemoryBuffer out = written(new byte[LENGTH_BYTES]);
+        TMemoryBuffer out = encode(new byte[LENGTH_BYTES]);
         int length = out.length();
         return Unpooled.wrappedBuffer(out.getArray(), 0, length).setInt(0, length - LENGTH_BYTES);
     }
 
     /** Encodes the reply without a frame, for a client that uses the unframed transport. */
-    ByteBuf bare() {
-        TMemoryBuffer out = written(new byte[0]);
+    ByteBuf unframed() {
+        TMemoryBuffer out = encode(new byte[0]);
         return Unpooled.wrappedBuffer(out.getArray(), 0, out.length());
     }
 
-    private TMemoryBuffer written(byte[] before) {
+    private TMemoryBuffer encode(byte[] before) {
         try {
             TMemoryBuffer out = new TMemoryBuffer(HEAD_BYTES + bodyBytes);
             out.write(before, 0, before.length);

@@ -1,7 +1,7 @@
 package io.flotilla.example.kv.rpc;
 
-import io.flotilla.example.kv.server.Conversation;
-import io.flotilla.example.kv.server.SenderWatch;
+import io.flotilla.example.kv.server.ClientConnection;
+import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -11,15 +11,15 @@ import org.apache.thrift.protocol.TMessage;
 import org.apache.thrift.protocol.TMessageType;
 
 /** One Thrift connection. Calls are served one at a time, in order. Owned by the connection's event loop. */
-final class ThriftConnection extends Conversation {
+final class ThriftConnection extends ClientConnection {
     /** The first two bytes from a client that uses the unframed transport. */
     private static final int UNFRAMED = 0x8001;
 
     private final Calls calls;
-    private final SenderWatch watch;
+    private final TimeoutHandler watch;
     private final ThriftLimits limits;
 
-    ThriftConnection(Calls calls, ThriftLimits limits, SenderWatch watch) {
+    ThriftConnection(Calls calls, ThriftLimits limits, TimeoutHandler watch) {
         super(watch);
         this.watch = watch;
         this.calls = calls;
@@ -27,42 +27,42 @@ final class ThriftConnection extends Conversation {
     }
 
     @Override
-    protected void received(ChannelHandlerContext ctx, Object message) {
+    protected void onMessage(ChannelHandlerContext ctx, Object message) {
         if (message instanceof FrameDecoder.BadLength bad) {
-            answerLast(ctx, refusal(bad.length(), bad.call()));
+            respondAndClose(ctx, refusal(bad.length(), bad.call()));
             return;
         }
         if (message instanceof FrameDecoder.NoMemory dropped) {
             String busy = "the node has no memory left for this call and did not execute it; try again";
-            answerLast(ctx, error(dropped.call(), TApplicationException.INTERNAL_ERROR, busy));
+            respondAndClose(ctx, error(dropped.call(), TApplicationException.INTERNAL_ERROR, busy));
             return;
         }
         if (FrameDecoder.isOneway((byte[]) message)) {
             skip(ctx); // the service has no oneway methods
             return;
         }
-        serve(ctx, calls.answer((byte[]) message, calls.access().identify(null, ctx.channel())), reply -> {
-            if (reply.last() || endsWithNextAnswer()) {
-                answerLast(ctx, reply.frame());
+        serve(ctx, calls.handle((byte[]) message, calls.access().identify(null, ctx.channel())), reply -> {
+            if (reply.last() || closesAfterNextResponse()) {
+                respondAndClose(ctx, reply.frame());
             } else if (reply.body() instanceof KeyValue.pipeline_result) {
                 ctx.pipeline().replace(this, null, new PipelinedConnection(calls, watch, reply));
             } else {
-                answer(ctx, reply.frame());
+                respond(ctx, reply.frame());
             }
         });
     }
 
     @Override
-    protected void tooSlow(ChannelHandlerContext ctx) {
-        String message = "the call did not arrive within " + limits.patience().requestMs() + " ms";
-        answerLast(
+    protected void onRequestTimeout(ChannelHandlerContext ctx) {
+        String message = "the call did not arrive within " + limits.timeouts().requestMs() + " ms";
+        respondAndClose(
                 ctx, Reply.last(TApplicationException.PROTOCOL_ERROR, message).frame());
     }
 
     private ByteBuf refusal(int length, TMessage call) {
         if (length >>> Short.SIZE == UNFRAMED) {
             String message = "this port requires the framed transport; wrap the socket in TFramedTransport";
-            return Reply.last(TApplicationException.INVALID_TRANSFORM, message).bare();
+            return Reply.last(TApplicationException.INVALID_TRANSFORM, message).unframed();
         }
         String message = "a frame of " + Integer.toUnsignedString(length)
                 + " bytes is outside the allowed range of 1 to " + limits.frameBytes()

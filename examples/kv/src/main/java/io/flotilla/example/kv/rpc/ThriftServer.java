@@ -3,10 +3,10 @@ package io.flotilla.example.kv.rpc;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.security.PortSecurity;
-import io.flotilla.example.kv.server.Conversation;
+import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.Listener;
-import io.flotilla.example.kv.server.SenderWatch;
 import io.flotilla.example.kv.server.ServerTls;
+import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.flow.FlowControlHandler;
@@ -33,7 +33,7 @@ public final class ThriftServer implements AutoCloseable {
         this.calls = new Calls(service, limits, security.access());
         this.limits = limits;
         this.security = security;
-        this.listener = loops.listen("Thrift", address, limits.connections(), this::greet);
+        this.listener = loops.listen("Thrift", address, limits.connections(), this::initialize);
     }
 
     /**
@@ -78,13 +78,13 @@ public final class ThriftServer implements AutoCloseable {
         security.close();
     }
 
-    private void greet(ChannelPipeline pipeline, boolean oneTooMany) {
+    private void initialize(ChannelPipeline pipeline, boolean overLimit) {
         security.install(pipeline);
-        SenderWatch watch = new SenderWatch(limits.patience());
+        TimeoutHandler watch = new TimeoutHandler(limits.timeouts());
         pipeline.addLast(watch);
-        if (oneTooMany) {
+        if (overLimit) {
             String message = "all " + limits.connections() + " connections are in use; try again";
-            pipeline.addLast(Conversation.farewell(
+            pipeline.addLast(ClientConnection.rejecting(
                     watch,
                     Reply.last(TApplicationException.INTERNAL_ERROR, message).frame()));
         } else {

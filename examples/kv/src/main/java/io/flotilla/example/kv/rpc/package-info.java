@@ -4,8 +4,8 @@
  * thread for each call in flight.
  *
  * <pre>
- *   bytes ─▶ [TLS] ─▶ SenderWatch ─▶ FrameDecoder ─▶ one frame at a time ─▶ ThriftConnection ─▶ Calls ─▶ KvService
- *                                                                                  ◀── Reply ◀──┘
+ *   bytes ─▶ [TLS] ─▶ TimeoutHandler ─▶ FrameDecoder ─▶ one frame at a time ─▶ ThriftConnection ─▶ Calls ─▶ KvService
+ *                                                                                     ◀── Reply ◀──┘
  * </pre>
  */
 @NullMarked

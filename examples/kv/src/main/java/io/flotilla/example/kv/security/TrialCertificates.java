@@ -98,13 +98,13 @@ public final class TrialCertificates {
         }
         StringBuilder rules = new StringBuilder("# ROLE token NAME SECRET, or ROLE cert COMMON_NAME\n");
         for (Role role : List.of(Role.READ, Role.WRITE, Role.ADMIN)) {
-            String name = "client-" + role.word();
+            String name = "client-" + role.label();
             issue(name, authority);
             write(name + ".token", new BigInteger(160, random).setBit(160).toString(Character.MAX_RADIX) + "\n", true);
-            rules.append(role.word() + " token " + name + " "
+            rules.append(role.label() + " token " + name + " "
                             + AccessRules.hash(Files.readString(directory.resolve(name + ".token"))
                                     .strip()) + "\n")
-                    .append(role.word() + " cert " + name + "\n");
+                    .append(role.label() + " cert " + name + "\n");
         }
         write("auth.conf", rules.toString(), false);
     }

@@ -24,19 +24,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Accepts a limited number of connections on a port, on its own event loops or on shared ones. */
-@SuppressWarnings(
-        "FutureReturnValueIgnored") // a failed write or close ends the connection
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class Listener implements AutoCloseable {
     private static final int BACKLOG = 256;
     private static final int CLOSE_MS = 3_000;
-    private static final long LOOK_AGAIN_NS = 5_000_000;
+    private static final long CLOSE_POLL_NS = 5_000_000;
 
     /** A client that got a response this recently may have sent another request, which is not read yet. */
-    private static final long LATELY_NS = 250_000_000;
+    private static final long IDLE_GRACE_NS = 250_000_000;
 
     private final String protocol;
     private final int maxConnections;
-    private final Greeter greeter;
+    private final Initializer initializer;
     /** Null if the event loops are shared. */
     private final @Nullable EventLoopGroup group;
 
@@ -46,13 +45,13 @@ public final class Listener implements AutoCloseable {
 
     /** Sets up the pipeline of a new connection. */
     @FunctionalInterface
-    public interface Greeter {
+    public interface Initializer {
         /**
          * Adds the handlers. Auto-read is off.
          *
-         * @param oneTooMany whether the connection exceeds the limit, and must only be sent an error
+         * @param overLimit whether the connection exceeds the limit, and must only be sent an error
          */
-        void greet(ChannelPipeline pipeline, boolean oneTooMany);
+        void initialize(ChannelPipeline pipeline, boolean overLimit);
     }
 
     private Listener(
@@ -61,12 +60,12 @@ public final class Listener implements AutoCloseable {
             ServerBootstrap server,
             @Nullable EventLoopGroup group,
             int maxConnections,
-            Greeter greeter)
+            Initializer initializer)
             throws IOException {
 
         this.protocol = protocol;
         this.maxConnections = maxConnections;
-        this.greeter = greeter;
+        this.initializer = initializer;
         this.group = group;
         this.listener = bind(server, address);
     }
@@ -81,13 +80,13 @@ public final class Listener implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     public static Listener start(
-            String protocol, InetSocketAddress address, int threads, int maxConnections, Greeter greeter)
+            String protocol, InetSocketAddress address, int threads, int maxConnections, Initializer initializer)
             throws IOException {
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(
                 threads, new DefaultThreadFactory(protocol.toLowerCase(Locale.ROOT), true), NioIoHandler.newFactory());
         ServerBootstrap server = new ServerBootstrap().group(group).channel(NioServerSocketChannel.class);
         try {
-            return new Listener(protocol, address, server, group, maxConnections, greeter);
+            return new Listener(protocol, address, server, group, maxConnections, initializer);
         } catch (IOException e) {
             group.shutdownGracefully(0, 0, TimeUnit.MILLISECONDS);
             throw e;
@@ -100,26 +99,30 @@ public final class Listener implements AutoCloseable {
      * @param server a bootstrap with only its event loops and channel type set
      */
     public static Listener start(
-            String protocol, InetSocketAddress address, ServerBootstrap server, int maxConnections, Greeter greeter)
+            String protocol,
+            InetSocketAddress address,
+            ServerBootstrap server,
+            int maxConnections,
+            Initializer initializer)
             throws IOException {
-        return new Listener(protocol, address, server, null, maxConnections, greeter);
+        return new Listener(protocol, address, server, null, maxConnections, initializer);
     }
 
     /** Starts a listener on a particular set of event loops. */
     @FunctionalInterface
     public interface Loops {
-        Listener listen(String protocol, InetSocketAddress address, int maxConnections, Greeter greeter)
+        Listener listen(String protocol, InetSocketAddress address, int maxConnections, Initializer initializer)
                 throws IOException;
     }
 
     /** Gives each listener its own event loops. */
     public static Loops own(int threads) {
-        return (protocol, address, max, greeter) -> start(protocol, address, threads, max, greeter);
+        return (protocol, address, max, initializer) -> start(protocol, address, threads, max, initializer);
     }
 
     /** Event loops that outlive the listeners. */
     public static Loops shared(Supplier<ServerBootstrap> servers) {
-        return (protocol, address, max, greeter) -> start(protocol, address, servers.get(), max, greeter);
+        return (protocol, address, max, initializer) -> start(protocol, address, servers.get(), max, initializer);
     }
 
     /** Returns the bound port. */
@@ -133,7 +136,7 @@ public final class Listener implements AutoCloseable {
         listener.close().awaitUninterruptibly(CLOSE_MS);
         long untilNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MS);
         while (closeIdle() && System.nanoTime() - untilNs < 0) {
-            LockSupport.parkNanos(LOOK_AGAIN_NS);
+            LockSupport.parkNanos(CLOSE_POLL_NS);
         }
         if (group == null) {
             open.close().awaitUninterruptibly(CLOSE_MS);
@@ -148,31 +151,31 @@ public final class Listener implements AutoCloseable {
         long nowNs = System.nanoTime();
         for (Channel channel : open) {
             long idleNs = idleSinceNs(channel);
-            if (idleNs != SenderWatch.BUSY && nowNs - idleNs > LATELY_NS) {
+            if (idleNs != TimeoutHandler.BUSY && nowNs - idleNs > IDLE_GRACE_NS) {
                 channel.close();
                 continue;
             }
             anyBusy = true;
-            SenderWatch watch = channel.pipeline().get(SenderWatch.class);
+            TimeoutHandler watch = channel.pipeline().get(TimeoutHandler.class);
             if (watch != null) {
-                watch.endWithNextAnswer();
+                watch.closeAfterNextResponse();
             }
         }
         return anyBusy;
     }
 
     private static long idleSinceNs(Channel channel) {
-        SenderWatch watch = channel.pipeline().get(SenderWatch.class);
-        return watch == null ? SenderWatch.BUSY : watch.idleSinceNs();
+        TimeoutHandler watch = channel.pipeline().get(TimeoutHandler.class);
+        return watch == null ? TimeoutHandler.BUSY : watch.idleSinceNs();
     }
 
     /** Closes the connection that has been idle longest; false if none is. */
-    private boolean makeRoom() {
+    private boolean evictIdleConnection() {
         Channel idlest = null;
-        long sinceNs = SenderWatch.BUSY;
+        long sinceNs = TimeoutHandler.BUSY;
         for (Channel channel : open) {
             long idleNs = idleSinceNs(channel);
-            if (idleNs != SenderWatch.BUSY && (idlest == null || idleNs - sinceNs < 0)) {
+            if (idleNs != TimeoutHandler.BUSY && (idlest == null || idleNs - sinceNs < 0)) {
                 idlest = channel;
                 sinceNs = idleNs;
             }
@@ -212,7 +215,7 @@ public final class Listener implements AutoCloseable {
             channel.close(); // connections that are being rejected are bounded too
             return;
         }
-        greeter.greet(channel.pipeline(), count > maxConnections && !makeRoom());
+        initializer.initialize(channel.pipeline(), count > maxConnections && !evictIdleConnection());
         open.add(channel);
     }
 }

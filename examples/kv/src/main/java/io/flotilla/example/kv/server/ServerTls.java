@@ -37,7 +37,7 @@ public final class ServerTls implements AutoCloseable {
     private volatile JdkSslContext context;
 
     /** Runs the expensive handshake tasks off the event loops. Each connection has at most one task queued. */
-    private final ScheduledExecutorService steps;
+    private final ScheduledExecutorService handshakeExecutor;
 
     private final AtomicLong failures = new AtomicLong();
     private final AtomicLong loggedNs = new AtomicLong(System.nanoTime() - PAUSE_NS);
@@ -61,13 +61,14 @@ public final class ServerTls implements AutoCloseable {
             throw new IOException(e.getMessage(), e);
         }
         context = contextOf(credentials.context());
-        steps = Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("kv-tls", true));
-        var unused = steps.scheduleWithFixedDelay(credentials::look, RELOAD_SECONDS, RELOAD_SECONDS, TimeUnit.SECONDS);
+        handshakeExecutor = Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("kv-tls", true));
+        var unused = handshakeExecutor.scheduleWithFixedDelay(
+                credentials::look, RELOAD_SECONDS, RELOAD_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Returns the handler to install first on a new connection. */
     public SslHandler handler(Channel channel) {
-        SslHandler handler = context().newHandler(channel.alloc(), steps);
+        SslHandler handler = context().newHandler(channel.alloc(), handshakeExecutor);
         handler.setHandshakeTimeoutMillis(HANDSHAKE_MS);
         var unused = handler.handshakeFuture().addListener(done -> {
             if (!done.isSuccess() && !(done.cause() instanceof ClosedChannelException)) {
@@ -79,7 +80,7 @@ public final class ServerTls implements AutoCloseable {
 
     @Override
     public void close() {
-        steps.shutdownNow();
+        handshakeExecutor.shutdownNow();
     }
 
     private JdkSslContext context() {

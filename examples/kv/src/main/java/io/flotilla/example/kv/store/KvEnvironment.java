@@ -69,11 +69,11 @@ final class KvEnvironment implements AutoCloseable {
      * @param identity recorded at creation, and compared at every later open
      */
     static KvEnvironment open(Path directory, String identity) throws KvStoreException {
-        make(directory);
+        createIfAbsent(directory);
         Env<DirectBuffer> env = openLargest(directory);
         try {
             env.sync(true); // a killed process may have left unsynced writes in the page cache
-            coverMap(env, directory.resolve(FILE));
+            extendIfTruncated(env, directory.resolve(FILE));
             KvEnvironment opened = new KvEnvironment(directory, env);
             opened.checkOrRecord(FORMAT, Integer.toString(FORMAT_VERSION), directory);
             opened.checkOrRecord(IDENTITY, identity, directory);
@@ -159,7 +159,7 @@ final class KvEnvironment implements AutoCloseable {
         }
     }
 
-    private static void make(Path directory) throws KvStoreException {
+    private static void createIfAbsent(Path directory) throws KvStoreException {
         try {
             NewEnvironment.makeIfAbsent(directory, FILE, FILE_MODE);
             ReaderSlots.prepare(directory, MAX_READERS);
@@ -188,7 +188,7 @@ final class KvEnvironment implements AutoCloseable {
      * Extends a truncated file to its recorded length with a hole. A page of zeros is detected as corruption, whereas
      * a page beyond the end of the file would crash the process in native code.
      */
-    private static void coverMap(Env<DirectBuffer> env, Path file) throws KvStoreException {
+    private static void extendIfTruncated(Env<DirectBuffer> env, Path file) throws KvStoreException {
         long used = (env.info().lastPageNumber + 1) * env.stat().pageSize;
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             if (channel.size() < used) {

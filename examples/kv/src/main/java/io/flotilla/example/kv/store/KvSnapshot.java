@@ -40,7 +40,7 @@ public final class KvSnapshot {
             MutableDirectBuffer first = KvEnvironment.buffer(DataKey.KEY_OFFSET);
             DataKey.encodePrefix(first, groupId, record.generation());
             boolean found = cursor.get(first, GetOp.MDB_SET_RANGE);
-            while (found && isMine(cursor.key())) {
+            while (found && belongsToSnapshot(cursor.key())) {
                 stop.throwIfStopped();
                 KvValue value = StoredValue.decode(cursor.key(), cursor.val());
                 byte[] bytes = value.value();
@@ -64,7 +64,7 @@ public final class KvSnapshot {
         }
     }
 
-    private boolean isMine(DirectBuffer key) {
+    private boolean belongsToSnapshot(DirectBuffer key) {
         return DataKey.groupOf(key) == groupId && DataKey.generationOf(key) == record.generation();
     }
 }

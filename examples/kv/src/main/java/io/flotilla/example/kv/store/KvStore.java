@@ -61,7 +61,7 @@ public final class KvStore implements AutoCloseable {
     private volatile Layers layers = new Layers(new PendingLayer(), null);
 
     /** Read lock: adding a whole batch to the active layer. Write lock: replacing that layer. */
-    private final ReentrantReadWriteLock cutting = new ReentrantReadWriteLock();
+    private final ReentrantReadWriteLock rotating = new ReentrantReadWriteLock();
 
     /** Held while a layer is written. */
     private final ReentrantLock flushing = new ReentrantLock();
@@ -124,25 +124,25 @@ public final class KvStore implements AutoCloseable {
     /** Applies a batch of commands atomically. If one is malformed, none is applied. */
     void update(long groupId, CommandBatch batch) throws KvStoreException {
         requireUsable();
-        awaitRoom();
+        awaitCapacity();
         Map<DataKey, KvValue> writes =
                 new CommandRun(this, groupId, record(groupId).generation()).execute(batch);
-        cutting.readLock().lock();
+        rotating.readLock().lock();
         try {
             PendingLayer active = layers.active();
             writes.forEach(active::put);
             active.applied(groupId, batch.lastIndex());
         } finally {
-            cutting.readLock().unlock();
+            rotating.readLock().unlock();
         }
-        flusher.filled(layers.active().sizeBytes());
+        flusher.onLayerSize(layers.active().sizeBytes());
     }
 
     /**
      * Blocks while pending writes exceed the memory limit. Failing instead would quarantine the replica, although free
      * disk space is all it needs.
      */
-    private void awaitRoom() throws KvStoreException {
+    private void awaitCapacity() throws KvStoreException {
         while (layers.active().sizeBytes() > MAX_PENDING_BYTES) {
             try {
                 flush();
@@ -156,7 +156,7 @@ public final class KvStore implements AutoCloseable {
     }
 
     /**
-     * Whether an update may block on the disk. It turns true well before {@link #awaitRoom} blocks, because other
+     * Whether an update may block on the disk. It turns true well before {@link #awaitCapacity} blocks, because other
      * groups keep adding writes. Any thread.
      */
     boolean updateMayBlock() {
@@ -296,12 +296,12 @@ public final class KvStore implements AutoCloseable {
                 return;
             }
             PendingLayer cut;
-            cutting.writeLock().lock();
+            rotating.writeLock().lock();
             try {
                 cut = layers.active();
                 layers = new Layers(new PendingLayer(), cut);
             } finally {
-                cutting.writeLock().unlock();
+                rotating.writeLock().unlock();
             }
             write(cut);
         } finally {
@@ -359,7 +359,7 @@ public final class KvStore implements AutoCloseable {
             requireOpen();
             SnapshotRecovery recovery = new SnapshotRecovery(environment, groupId, record(groupId));
             groups.put(groupId, recovery.run(in, stop));
-            recovery.removeFormer();
+            recovery.removePrevious();
         } catch (LmdbException e) {
             throw writeFailed(e);
         } finally {
@@ -368,7 +368,7 @@ public final class KvStore implements AutoCloseable {
     }
 
     /** Durably deletes the state of a group whose replica has left this host. */
-    public void forget(long groupId) throws KvStoreException {
+    public void deleteGroup(long groupId) throws KvStoreException {
         if (appliedIndex(groupId) == 0) {
             return;
         }
@@ -378,7 +378,7 @@ public final class KvStore implements AutoCloseable {
             requireOpen();
             SnapshotRecovery recovery = new SnapshotRecovery(environment, groupId, record(groupId));
             groups.put(groupId, recovery.empty());
-            recovery.removeFormer();
+            recovery.removePrevious();
         } catch (LmdbException e) {
             throw writeFailed(e);
         } finally {
@@ -467,8 +467,8 @@ public final class KvStore implements AutoCloseable {
                 environment.put(txn, keyView, entry.getValue());
             }
             for (Map.Entry<Long, Long> entry : layer.appliedByGroup().entrySet()) {
-                GroupRecord former = record(entry.getKey());
-                writeRecord(environment, txn, entry.getKey(), new GroupRecord(former.generation(), entry.getValue()));
+                GroupRecord previous = record(entry.getKey());
+                writeRecord(environment, txn, entry.getKey(), new GroupRecord(previous.generation(), entry.getValue()));
             }
             txn.commit();
         }

@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 /** The thread that writes pending layers of a {@link KvStore} to disk, every three seconds or when one is large. */
 final class LayerFlusher implements Runnable, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LayerFlusher.class);
-    private static final long LOOK_MS = 500;
+    private static final long POLL_MS = 500;
 
     /** A long interval coalesces repeated writes to a key, and competes less with the Raft log's fsyncs. */
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(3);
@@ -31,7 +31,7 @@ final class LayerFlusher implements Runnable, AutoCloseable {
     }
 
     /** Reports the size of the active layer, and wakes the thread if it is due for a flush. */
-    void filled(long sizeBytes) {
+    void onLayerSize(long sizeBytes) {
         if (sizeBytes >= KvStore.LAYER_BYTES) {
             LockSupport.unpark(thread);
         }
@@ -41,11 +41,11 @@ final class LayerFlusher implements Runnable, AutoCloseable {
     public void run() {
         long flushedNs = System.nanoTime();
         while (!stopped && store.failure() == null) {
-            LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(LOOK_MS));
+            LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(POLL_MS));
             if (stopped) {
                 return;
             }
-            faults.look();
+            faults.sample();
             if (isFailing
                     || store.pendingBytes() >= KvStore.LAYER_BYTES
                     || System.nanoTime() - flushedNs >= INTERVAL_NS) {

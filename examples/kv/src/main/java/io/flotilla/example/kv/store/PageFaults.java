@@ -9,11 +9,11 @@ import java.nio.file.Path;
 /**
  * Tracks whether the process has recently had major page faults, as it does after a start or when its state exceeds
  * memory. A lookup may block then; otherwise it takes microseconds, less than a handoff to another thread. One thread
- * calls {@link #look}.
+ * calls {@link #sample}.
  */
 final class PageFaults {
     /** Up to this many faults between two samples are ignored. */
-    private static final long FEW = 8;
+    private static final long IGNORED_FAULTS = 8;
 
     /** Position of the major fault count after the program name in {@code /proc/PID/stat} (proc(5)). */
     private static final int MAJOR_FAULTS_FIELD = 10;
@@ -32,9 +32,9 @@ final class PageFaults {
         return frequent;
     }
 
-    void look() {
+    void sample() {
         long now = count();
-        frequent = now < 0 || seen < 0 || now - seen > FEW;
+        frequent = now < 0 || seen < 0 || now - seen > IGNORED_FAULTS;
         seen = now;
     }
 

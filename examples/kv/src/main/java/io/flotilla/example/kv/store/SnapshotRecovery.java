@@ -26,12 +26,12 @@ final class SnapshotRecovery {
 
     private final KvEnvironment environment;
     private final long groupId;
-    private final GroupRecord former;
+    private final GroupRecord previous;
 
-    SnapshotRecovery(KvEnvironment environment, long groupId, GroupRecord former) {
+    SnapshotRecovery(KvEnvironment environment, long groupId, GroupRecord previous) {
         this.environment = environment;
         this.groupId = groupId;
-        this.former = former;
+        this.previous = previous;
     }
 
     /**
@@ -39,7 +39,7 @@ final class SnapshotRecovery {
      * current.
      */
     GroupRecord run(InputStream in, StopSignal stop) throws Exception {
-        int generation = former.generation() + 1;
+        int generation = previous.generation() + 1;
         removeGeneration(environment, groupId, generation);
         try {
             SnapshotFormat.Reader reader = new SnapshotFormat.Reader(new BufferedInputStream(in, INPUT_BUFFER_BYTES));
@@ -56,7 +56,7 @@ final class SnapshotRecovery {
 
     /** Switches to an empty state, and returns the new record. */
     GroupRecord empty() {
-        return switchTo(new GroupRecord(former.generation() + 1, 0));
+        return switchTo(new GroupRecord(previous.generation() + 1, 0));
     }
 
     private GroupRecord switchTo(GroupRecord next) {
@@ -76,8 +76,8 @@ final class SnapshotRecovery {
     }
 
     /** Removes the state that was replaced. */
-    void removeFormer() {
-        removeGeneration(environment, groupId, former.generation());
+    void removePrevious() {
+        removeGeneration(environment, groupId, previous.generation());
     }
 
     /** Deletes the generations that an interrupted recovery left behind. */

@@ -43,7 +43,7 @@ class PlacedMembersTest {
         host.close();
 
         MemberChange change = await(join);
-        assertThat(change.state()).isEqualTo(MemberChange.State.UNDER_WAY);
+        assertThat(change.state()).isEqualTo(MemberChange.State.IN_PROGRESS);
         assertThat(change.detail()).startsWith("its progress is unknown: ").contains("closed");
     }
 

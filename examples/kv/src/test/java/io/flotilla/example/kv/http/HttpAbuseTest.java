@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.flotilla.example.kv.FakeKvService;
 import io.flotilla.example.kv.http.RawClient.Reply;
-import io.flotilla.example.kv.server.SenderWatch;
+import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
@@ -135,7 +135,7 @@ class HttpAbuseTest {
                 new Router(service),
                 HttpLimits.DEFAULT,
                 DirectMemory.ofJvm().share(),
-                new SenderWatch(HttpLimits.DEFAULT.patience())));
+                new TimeoutHandler(HttpLimits.DEFAULT.timeouts())));
         DefaultHttpRequest head = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/raft/key");
         head.headers().set(HttpHeaderNames.HOST, "kv");
         head.headers().set(HttpHeaderNames.CONTENT_TYPE, "application/x-www-form-urlencoded");
@@ -197,7 +197,7 @@ class HttpAbuseTest {
 
     @Test
     void senderThatIsTooSlowIsToldSoAndCutOff() throws Exception {
-        int port = start(LIMITS.withTimesMs(200, 60_000, 60_000));
+        int port = start(LIMITS.withTimeoutsMs(200, 60_000, 60_000));
         try (RawClient client = new RawClient(port)) {
             client.send("GET /healthz HT");
 
@@ -211,7 +211,7 @@ class HttpAbuseTest {
 
     @Test
     void senderThatNeverEndsItsBodyIsToldSoAndCutOff() throws Exception {
-        int port = start(LIMITS.withTimesMs(200, 60_000, 60_000));
+        int port = start(LIMITS.withTimeoutsMs(200, 60_000, 60_000));
         try (RawClient client = new RawClient(port)) {
             client.send("POST /raft/key HTTP/1.1\r\nhost: x\r\ncontent-length: 100\r\n\r\nkey=");
 
@@ -221,7 +221,7 @@ class HttpAbuseTest {
 
     @Test
     void connectionThatDoesNothingIsClosed() throws Exception {
-        int port = start(LIMITS.withTimesMs(100, 150, 60_000));
+        int port = start(LIMITS.withTimeoutsMs(100, 150, 60_000));
         try (RawClient client = new RawClient(port)) {
             assertThat(client.ended()).isTrue();
         }
@@ -229,7 +229,7 @@ class HttpAbuseTest {
 
     @Test
     void requestMayTakeLongerToServeThanToSend() throws Exception {
-        int port = start(LIMITS.withTimesMs(100, 200, 60_000));
+        int port = start(LIMITS.withTimeoutsMs(100, 200, 60_000));
         service.heldKey = "slow";
         try (RawClient client = new RawClient(port);
                 RawClient idle = new RawClient(port)) {

@@ -40,7 +40,7 @@ class MemberRoutesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         DONE      | 200 {"code":0,"msg":"","result":"words"}
-        UNDER_WAY | 202 {"code":0,"msg":"","result":"words"}
+        IN_PROGRESS | 202 {"code":0,"msg":"","result":"words"}
         CONFLICT  | 409 {"code":409,"msg":"words","outcome":"not_applied"}
         UNKNOWN   | 404 {"code":404,"msg":"words","outcome":"not_applied"}
         """)
@@ -107,8 +107,8 @@ class MemberRoutesTest {
     }
 
     private String answer(String method, String target) {
-        Answer answer =
-                router.answer(Request.of(method, target, "", new byte[0])).join();
+        Response answer =
+                router.handle(Request.of(method, target, "", new byte[0])).join();
         return answer.status() + " " + new String(answer.body(), UTF_8);
     }
 }

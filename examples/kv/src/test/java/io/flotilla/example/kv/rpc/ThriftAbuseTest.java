@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.flotilla.example.kv.FakeKvService;
-import io.flotilla.example.kv.server.Patience;
+import io.flotilla.example.kv.server.ClientTimeouts;
 import io.flotilla.example.kv.thrift.KeyValue;
 import java.io.EOFException;
 import java.io.IOException;
@@ -191,7 +191,7 @@ class ThriftAbuseTest {
 
     @Test
     void slowSendersAreToldSoAndHoldUpNobody() throws Exception {
-        int port = start(LIMITS.withPatience(new Patience(300, 60_000, 60_000)));
+        int port = start(LIMITS.withTimeouts(new ClientTimeouts(300, 60_000, 60_000)));
         List<RawClient> slow = new ArrayList<>();
         try {
             for (int i = 0; i < 20; i++) {
@@ -212,7 +212,7 @@ class ThriftAbuseTest {
 
     @Test
     void clientThatNeverReadsIsCutOffAndHoldsUpNobody() throws Exception {
-        int port = start(LIMITS.withPatience(new Patience(2_000, 4_000, 500)));
+        int port = start(LIMITS.withTimeouts(new ClientTimeouts(2_000, 4_000, 500)));
         int calls = 60;
         try (RawClient client = new RawClient(port);
                 RawClient idle = new RawClient(port)) {
@@ -237,7 +237,7 @@ class ThriftAbuseTest {
 
     @Test
     void callMayTakeLongerToServeThanToSend() throws Exception {
-        int port = start(LIMITS.withPatience(new Patience(100, 200, 60_000)));
+        int port = start(LIMITS.withTimeouts(new ClientTimeouts(100, 200, 60_000)));
         service.heldKey = "k";
         try (RawClient client = new RawClient(port);
                 RawClient idle = new RawClient(port)) {
@@ -279,8 +279,8 @@ class ThriftAbuseTest {
 
     @Test
     void idleConnectionHasNoTimeout() throws Exception {
-        assertThat(LIMITS.patience().idleMs()).isEqualTo(Patience.UNLIMITED);
-        int port = start(LIMITS.withPatience(new Patience(300, Patience.UNLIMITED, 300)));
+        assertThat(LIMITS.timeouts().idleMs()).isEqualTo(ClientTimeouts.UNLIMITED);
+        int port = start(LIMITS.withTimeouts(new ClientTimeouts(300, ClientTimeouts.UNLIMITED, 300)));
         try (StockClient idle = new StockClient(port);
                 RawClient slow = new RawClient(port)) {
             slow.send(new byte[1]);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.flotilla.example.kv.FakeKvService;
-import io.flotilla.example.kv.server.SenderWatch;
+import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.testkit.AllocationMeter;
 import io.flotilla.transport.DirectMemory;
 import io.netty.buffer.ByteBuf;
@@ -32,7 +32,7 @@ class ThriftFuzzTest {
 
     private static void answer(byte[] all, int piece) throws Exception {
         ThriftLimits limits = ThriftLimits.DEFAULT;
-        SenderWatch watch = new SenderWatch(limits.patience());
+        TimeoutHandler watch = new TimeoutHandler(limits.timeouts());
         EmbeddedChannel channel = new EmbeddedChannel(
                 watch,
                 new FrameDecoder(limits.frameBytes(), DirectMemory.ofJvm().share()),

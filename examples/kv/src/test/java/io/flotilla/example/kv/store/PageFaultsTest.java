@@ -45,13 +45,13 @@ class PageFaultsTest {
         look(1);
         look(1);
         Files.delete(directory.resolve("stat"));
-        faults.look();
+        faults.sample();
         assertThat(faults.areFrequent()).isTrue();
     }
 
     private void look(long majorFaults) throws IOException {
         Files.writeString(
                 directory.resolve("stat"), "7 (a (b) c) S 1 7 7 0 -1 4194560 900 800 " + majorFaults + " 0 5 6 0 0\n");
-        faults.look();
+        faults.sample();
     }
 }

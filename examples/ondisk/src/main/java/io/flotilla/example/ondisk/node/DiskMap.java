@@ -265,22 +265,22 @@ public final class DiskMap implements AutoCloseable {
     public void recover(InputStream in, StopSignal stop) throws Exception {
         DataInputStream data = new DataInputStream(new BufferedInputStream(in));
         long index = data.readLong();
-        int former;
+        int previous;
         try (Txn<ByteBuffer> txn = env.txnWrite()) {
-            former = head(txn).slot();
-            slots.get(1 - former).drop(txn);
+            previous = head(txn).slot();
+            slots.get(1 - previous).drop(txn);
             txn.commit();
         }
         boolean more = true;
         while (more) {
             try (Txn<ByteBuffer> txn = env.txnWrite()) {
-                more = copySome(data, txn, slots.get(1 - former), stop);
+                more = copySome(data, txn, slots.get(1 - previous), stop);
                 txn.commit();
             }
         }
         try (Txn<ByteBuffer> txn = env.txnWrite()) {
-            write(txn, new Head(1 - former, index));
-            slots.get(former).drop(txn);
+            write(txn, new Head(1 - previous, index));
+            slots.get(previous).drop(txn);
             txn.commit();
         }
         appliedIndex = index;

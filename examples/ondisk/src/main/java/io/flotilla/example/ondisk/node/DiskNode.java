@@ -78,16 +78,16 @@ public final class DiskNode implements AutoCloseable {
 
         /** Returns a replica's configuration for the first start. Later starts use the recorded one. */
         private GroupConfig replica(long group) {
-            Map<Long, String> founders = new TreeMap<>();
-            peers.keySet().forEach(id -> founders.put(id, nameOf(id)));
-            return joins ? GroupConfig.joining(group) : GroupConfig.founding(group, nodeId, founders);
+            Map<Long, String> initialMembers = new TreeMap<>();
+            peers.keySet().forEach(id -> initialMembers.put(id, nameOf(id)));
+            return joins ? GroupConfig.joining(group) : GroupConfig.founding(group, nodeId, initialMembers);
         }
     }
 
     /** Creates a replica's state machine, with its state in {@code directory}. */
     @FunctionalInterface
-    public interface MachineMaker {
-        OnDiskStateMachine<?> make(Path directory) throws IOException;
+    public interface StateMachineOpener {
+        OnDiskStateMachine<?> open(Path directory) throws IOException;
     }
 
     private DiskNode(NodeHost host, String name, List<Long> groups) {
@@ -101,7 +101,7 @@ public final class DiskNode implements AutoCloseable {
      *
      * @throws FlotillaException if it cannot start
      */
-    public static DiskNode start(Settings settings, MachineMaker machines) {
+    public static DiskNode start(Settings settings, StateMachineOpener machines) {
         Map<String, String> addresses = new TreeMap<>();
         settings.peers().forEach((id, address) -> addresses.put(nameOf(id), address));
         String name = nameOf(settings.nodeId());
@@ -116,7 +116,7 @@ public final class DiskNode implements AutoCloseable {
         try {
             for (long group : settings.groups()) {
                 StateMachineFactory machine = StateMachineFactory.onDisk((groupId, replicaId) ->
-                        machines.make(settings.directory().resolve(groupId + "_" + replicaId)));
+                        machines.open(settings.directory().resolve(groupId + "_" + replicaId)));
                 startReplica(host, settings.replica(group), machine);
             }
         } catch (RuntimeException e) {
@@ -133,9 +133,9 @@ public final class DiskNode implements AutoCloseable {
         } catch (FlotillaException.InvalidRequest e) {
             long group = replica.groupId();
             host.startReplica(GroupConfig.joining(group), machine);
-            boolean isFounder = host.info().groups().stream()
+            boolean isInitialMember = host.info().groups().stream()
                     .anyMatch(info -> info.groupId() == group && info.replicaId() == replica.replicaId());
-            if (isFounder) {
+            if (isInitialMember) {
                 throw e; // it was not removed: the settings contradict the record
             }
         }

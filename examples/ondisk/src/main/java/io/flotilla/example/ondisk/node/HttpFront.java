@@ -40,7 +40,8 @@ public final class HttpFront implements AutoCloseable {
                         "sun.net.httpserver.maxRspTime", "40", // seconds to send a response
                         "sun.net.httpserver.nodelay", "true",
                         "sun.net.httpserver.drainAmount",
-                                String.valueOf(16L << 20), // drains a rejected body, so that the client can read the error
+                                String.valueOf(
+                                        16L << 20), // drains a rejected body, so that the client can read the error
                         "jdk.httpserver.maxConnections", "1000")
                 .forEach((name, value) -> System.setProperty(name, System.getProperty(name, value)));
     }
@@ -54,7 +55,7 @@ public final class HttpFront implements AutoCloseable {
     public interface Route {
         /** @throws IllegalArgumentException to respond with status 400 */
         @Nullable
-        Object answer(HttpRequest request);
+        Object handle(HttpRequest request);
     }
 
     /** The progress of an unfinished operation, sent with status 202. */
@@ -101,7 +102,7 @@ public final class HttpFront implements AutoCloseable {
             int status = 200;
             Map<String, @Nullable Object> envelope = new LinkedHashMap<>();
             try {
-                Object result = answer(exchange);
+                Object result = dispatch(exchange);
                 envelope.put("code", 0);
                 envelope.put("msg", "");
                 envelope.put("result", result instanceof Accepted accepted ? accepted.result() : result);
@@ -122,7 +123,7 @@ public final class HttpFront implements AutoCloseable {
         }
     }
 
-    private @Nullable Object answer(HttpExchange exchange) throws IOException {
+    private @Nullable Object dispatch(HttpExchange exchange) throws IOException {
         String path = exchange.getRequestURI().getPath();
         String method = exchange.getRequestMethod();
         Route route = routes.get((method.equals("HEAD") ? "GET" : method) + " " + path);
@@ -137,7 +138,7 @@ public final class HttpFront implements AutoCloseable {
         if (body.length > MAX_BODY_BYTES) {
             throw new HttpFailure(413, "the body must have at most " + MAX_BODY_BYTES + " bytes");
         }
-        return route.answer(HttpRequest.of(exchange.getRequestURI().getRawQuery(), body));
+        return route.handle(HttpRequest.of(exchange.getRequestURI().getRawQuery(), body));
     }
 
     private static int status(RuntimeException failure) {

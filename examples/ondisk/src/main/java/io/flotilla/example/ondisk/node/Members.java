@@ -108,8 +108,8 @@ final class Members {
                         .noneMatch(member -> isOn(member, name) && member.target() != MemberRole.LEAVING));
     }
 
-    /** @param hasBegun whether a group with that membership needs no more requests */
-    private boolean change(String name, Change change, Predicate<Membership> hasBegun) {
+    /** @param hasStarted whether a group with that membership needs no more requests */
+    private boolean change(String name, Change change, Predicate<Membership> hasStarted) {
         SortedMap<Long, CompletableFuture<Membership>> changes = new TreeMap<>();
         groups.forEach(group -> changes.put(group, change.begin(group)));
         boolean done = true;
@@ -119,7 +119,7 @@ final class Members {
             if (failure == null || (name.equals(ownName) && isRemoved(now))) {
                 continue;
             }
-            if (!hasBegun.test(now.membership())) {
+            if (!hasStarted.test(now.membership())) {
                 throw failure;
             }
             done = false;

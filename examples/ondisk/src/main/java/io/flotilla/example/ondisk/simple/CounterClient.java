@@ -48,7 +48,7 @@ public final class CounterClient {
             List<Callable<String>> additions = new ArrayList<>();
             for (int i = 0; i < ADDITIONS; i++) {
                 int val = i;
-                additions.add(() -> ask("POST", nodes.get(val % nodes.size()), COUNTER + "&val=" + val));
+                additions.add(() -> send("POST", nodes.get(val % nodes.size()), COUNTER + "&val=" + val));
             }
             for (Future<String> addition : threads.invokeAll(additions)) {
                 addition.get();
@@ -59,11 +59,11 @@ public final class CounterClient {
         } finally {
             threads.shutdown();
         }
-        return ask("GET", nodes.get(0), COUNTER);
+        return send("GET", nodes.get(0), COUNTER);
     }
 
     /** Retries only if the outcome is not_applied. Otherwise a number could be added twice. */
-    private static String ask(String method, String node, String query) throws IOException, InterruptedException {
+    private static String send(String method, String node, String query) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + node + "/msimpleraft/key?" + query))
                 .method(method, HttpRequest.BodyPublishers.noBody())
                 .build();

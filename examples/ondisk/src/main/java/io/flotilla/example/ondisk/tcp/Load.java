@@ -12,20 +12,20 @@ import java.util.concurrent.Future;
 
 /** A client's load: each of {@code threads} has {@code connections}, and each connection sends {@code requests}. */
 record Load(int threads, int connections, int requests) {
-    private static final int MOST = 200;
-    private static final int MOST_REQUESTS = 1_000_000;
+    private static final int MAX_COUNT = 200;
+    private static final int MAX_REQUESTS = 1_000_000;
 
     /** The work of one connection. */
     @FunctionalInterface
-    interface Part {
+    interface ConnectionTask {
         void run(Socket socket, int connection) throws IOException;
     }
 
     static Load of(Flags flags) {
         return new Load(
-                flags.number("threads", 1, MOST),
-                flags.number("connections", 1, MOST),
-                flags.number("requests", 1, MOST_REQUESTS));
+                flags.number("threads", 1, MAX_COUNT),
+                flags.number("connections", 1, MAX_COUNT),
+                flags.number("requests", 1, MAX_REQUESTS));
     }
 
     long total() {
@@ -36,7 +36,7 @@ record Load(int threads, int connections, int requests) {
      * Opens all connections, spreading the threads over the servers, and then runs them concurrently. Returns the
      * elapsed nanoseconds.
      */
-    long run(List<String> servers, Part part) throws IOException, InterruptedException {
+    long run(List<String> servers, ConnectionTask part) throws IOException, InterruptedException {
         List<Socket> sockets = new ArrayList<>();
         ExecutorService pool = Executors.newFixedThreadPool(threads * connections);
         try {

@@ -38,7 +38,7 @@ record Message(String command, byte[] payload) {
     }
 
     /** Creates the response to this message. */
-    Message answer(char sign, byte[] body) {
+    Message response(char sign, byte[] body) {
         return new Message(
                 command,
                 ByteBuffer.allocate(1 + body.length).put((byte) sign).put(body).array());

@@ -24,7 +24,7 @@ public final class PlainClient {
             [-server 127.0.0.1:25701] [-threads 1] [-connections 1] [-requests 1]
               -connections is per thread; -requests is per connection""";
 
-    private static final int DIFFERENT = 1000;
+    private static final int DISTINCT_ATTRIBUTES = 1000;
 
     private PlainClient() {}
 
@@ -39,7 +39,7 @@ public final class PlainClient {
 
     /** Returns the elapsed microseconds per request, over all connections. */
     static double run(String server, Load load) throws IOException, InterruptedException {
-        List<RaftAttribute> attributes = new RandomAttributes(1).next(Math.min(DIFFERENT, load.requests()));
+        List<RaftAttribute> attributes = new RandomAttributes(1).next(Math.min(DISTINCT_ATTRIBUTES, load.requests()));
         long ns = load.run(List.of(server), (socket, connection) -> exchange(socket, attributes, load.requests()));
         return ns / 1e3 / load.total();
     }

@@ -31,10 +31,10 @@ public final class PlainServer {
     }
 
     static TcpServer start(int port, Duration deadline) throws IOException {
-        return new TcpServer(port, deadline, PlainServer::answer);
+        return new TcpServer(port, deadline, PlainServer::handle);
     }
 
-    private static byte[] answer(byte[] frame) {
+    private static byte[] handle(byte[] frame) {
         try {
             ThriftBytes.decode(frame, new RaftAttribute());
             return "done".getBytes(UTF_8);

@@ -32,7 +32,7 @@ public final class RaftServer implements AutoCloseable {
 
     private RaftServer(OnDiskRaft raft, int port) throws IOException {
         this.raft = raft;
-        this.server = new TcpServer(port, TcpServer.DEADLINE, this::answer);
+        this.server = new TcpServer(port, TcpServer.DEADLINE, this::handle);
     }
 
     /** Serves until SIGTERM or SIGINT. */
@@ -68,13 +68,14 @@ public final class RaftServer implements AutoCloseable {
         raft.close();
     }
 
-    private byte[] answer(byte[] frame) {
+    private byte[] handle(byte[] frame) {
         Message request = new Message("", new byte[0]);
         try {
             request = Message.decode(frame);
-            return request.answer(Message.OK, perform(request)).encode();
+            return request.response(Message.OK, perform(request)).encode();
         } catch (IllegalArgumentException | FlotillaException e) {
-            return request.answer(Message.FAILED, String.valueOf(e.getMessage()).getBytes(UTF_8))
+            return request.response(
+                            Message.FAILED, String.valueOf(e.getMessage()).getBytes(UTF_8))
                     .encode();
         }
     }

@@ -34,17 +34,17 @@ final class TcpServer implements AutoCloseable {
 
     private final long deadlineNs;
     private final ServerSocket listening;
-    private final UnaryOperator<byte[]> answers;
+    private final UnaryOperator<byte[]> handler;
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
 
     /**
      * Listens on a loopback port; 0 selects a free one.
      *
-     * @param answers the handler; it may block, must be thread safe and must not throw
+     * @param handler the handler; it may block, must be thread safe and must not throw
      */
-    TcpServer(int port, Duration deadline, UnaryOperator<byte[]> answers) throws IOException {
+    TcpServer(int port, Duration deadline, UnaryOperator<byte[]> handler) throws IOException {
         this.deadlineNs = deadline.toNanos();
-        this.answers = answers;
+        this.handler = handler;
         listening = new ServerSocket();
         try {
             listening.setReuseAddress(true);
@@ -118,7 +118,7 @@ final class TcpServer implements AutoCloseable {
                 OutputStream out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
                 for (byte[] frame = Frame.read(in); frame != null; frame = Frame.read(in)) {
                     waitingSinceNs = 0;
-                    byte[] answer = answers.apply(frame);
+                    byte[] answer = handler.apply(frame);
                     waitingSinceNs = System.nanoTime();
                     Frame.write(out, answer);
                     out.flush();

@@ -25,7 +25,7 @@ class FrameTest {
                 .isEqualTo("0900000000000000" + "04000000" + hex("read".getBytes(UTF_8)) + "07");
         byte[] frame = read(out.toByteArray());
         assertThat(frame).isNotNull();
-        Message answer = Message.decode(frame == null ? new byte[0] : frame).answer(Message.OK, new byte[] {8});
+        Message answer = Message.decode(frame == null ? new byte[0] : frame).response(Message.OK, new byte[] {8});
         assertThat(hex(answer.encode())).isEqualTo("04000000" + hex("read".getBytes(UTF_8)) + "31" + "08");
     }
 

@@ -37,7 +37,7 @@ final class Connection {
     private static final int BUFFER_BYTES = 64 << 10;
     private static final int MAX_REPLY_BYTES = 16 << 20;
     /** Longer than a node takes by default to answer or refuse a call. */
-    private static final long SILENCE_NS = 7_000_000_000L;
+    private static final long UNRESPONSIVE_NS = 7_000_000_000L;
     /** A node that takes longer for a call or the handshake may be frozen or cut off, so other nodes are preferred. */
     private static final long SLOW_NS = 1_500_000_000L;
 
@@ -188,7 +188,7 @@ final class Connection {
         } catch (KeyValueException e) {
             onFailure.accept(call, e);
         } catch (TException | RuntimeException e) {
-            lose(call, "its reply is malformed: " + e);
+            failSent(call, "its reply is malformed: " + e);
         }
     }
 
@@ -230,10 +230,10 @@ final class Connection {
             }
         }
         sent.forEach((sequence, call) -> {
-            if (nowNs - call.sentNs > SILENCE_NS && nowNs - activeNs > SILENCE_NS) {
-                close("no reply for " + TimeUnit.NANOSECONDS.toSeconds(SILENCE_NS) + " s");
+            if (nowNs - call.sentNs > UNRESPONSIVE_NS && nowNs - activeNs > UNRESPONSIVE_NS) {
+                close("no reply for " + TimeUnit.NANOSECONDS.toSeconds(UNRESPONSIVE_NS) + " s");
             } else if (nowNs - call.startNs >= timeoutNs && sent.remove(sequence) != null) {
-                lose(call, "no reply before the timeout");
+                failSent(call, "no reply before the timeout");
             }
         });
         return false;
@@ -264,13 +264,13 @@ final class Connection {
         for (Integer sequence : List.copyOf(sent.keySet())) {
             Call<?> call = sent.remove(sequence);
             if (call != null) {
-                lose(call, String.valueOf(failure.get()));
+                failSent(call, String.valueOf(failure.get()));
             }
         }
     }
 
     /** The call was sent, so only a read can be repeated. */
-    private void lose(Call<?> call, String reason) {
+    private void failSent(Call<?> call, String reason) {
         onFailure.accept(
                 call,
                 new KeyValueException(

@@ -16,7 +16,7 @@ final class Topology {
     private static final long TRUST_NS = 10_000_000_000L;
 
     /** A node is forgotten after it was absent from complete answers for this long. */
-    private static final long FORGET_NS = 60_000_000_000L;
+    private static final long EXPIRY_NS = 60_000_000_000L;
 
     private final List<String> seeds;
 
@@ -59,15 +59,15 @@ final class Topology {
 
     /** Merges one node's response. Returns false if that node may be isolated, so another should be queried soon. */
     synchronized boolean update(List<String> nodes, List<String> byGroup, long nowNs) {
-        boolean complete = led(byGroup) == byGroup.size() && nodes.size() >= live.size();
-        if (led(byGroup) >= led(leaders) || nowNs - adoptedNs > TRUST_NS) {
+        boolean complete = countLeaders(byGroup) == byGroup.size() && nodes.size() >= live.size();
+        if (countLeaders(byGroup) >= countLeaders(leaders) || nowNs - adoptedNs > TRUST_NS) {
             live = List.copyOf(nodes);
             leaders = List.copyOf(byGroup);
             adoptedNs = nowNs;
         }
         nodes.forEach(node -> reportedNs.put(node, nowNs));
         if (complete) {
-            reportedNs.values().removeIf(atNs -> nowNs - atNs > FORGET_NS);
+            reportedNs.values().removeIf(atNs -> nowNs - atNs > EXPIRY_NS);
         }
         known = Stream.concat(seeds.stream(), reportedNs.keySet().stream())
                 .distinct()
@@ -75,7 +75,7 @@ final class Topology {
         return complete;
     }
 
-    private static long led(List<String> byGroup) {
+    private static long countLeaders(List<String> byGroup) {
         return byGroup.stream().filter(leader -> !leader.isEmpty()).count();
     }
 }

@@ -17,76 +17,76 @@ import org.jspecify.annotations.Nullable;
  * @param headers further headers, each preceded by CRLF
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
-record Answer(int status, String contentType, byte[] body, int retryAfterSeconds, String headers) {
+record Response(int status, String contentType, byte[] body, int retryAfterSeconds, String headers) {
     static final String JSON = "application/json; charset=utf-8";
     private static final String BYTES = "application/octet-stream";
     private static final int RETRY_AFTER_SECONDS = 1;
 
     /** The response to a successful write. */
-    static final Answer DONE = ok("OK");
+    static final Response DONE = ok("OK");
 
     /** The response to a raw read of an absent key. */
-    static final Answer ABSENT = error(404, "key not found", Outcome.NOT_APPLIED);
+    static final Response ABSENT = error(404, "key not found", Outcome.NOT_APPLIED);
 
     /** Success, with {@code result} as JSON. */
-    static Answer ok(@Nullable Object result) {
+    static Response ok(@Nullable Object result) {
         return success(200, result, "");
     }
 
     /** Success, with a message for the user. */
-    static Answer ok(@Nullable Object result, String message) {
+    static Response ok(@Nullable Object result, String message) {
         return success(200, result, message);
     }
 
     /** 202: the operation has started but not finished. */
-    static Answer accepted(Object result, String message) {
+    static Response accepted(Object result, String message) {
         return success(202, result, message);
     }
 
-    private static Answer success(int status, @Nullable Object result, String message) {
+    private static Response success(int status, @Nullable Object result, String message) {
         Map<String, @Nullable Object> envelope = new LinkedHashMap<>();
         envelope.put("code", 0);
         envelope.put("msg", message);
         envelope.put("result", result);
-        return new Answer(status, JSON, Json.write(envelope).getBytes(UTF_8), 0, "");
+        return new Response(status, JSON, Json.write(envelope).getBytes(UTF_8), 0, "");
     }
 
     /** Success, with a binary body. */
-    static Answer raw(byte[] bytes) {
+    static Response raw(byte[] bytes) {
         return content(BYTES, bytes).with("x-content-type-options", "nosniff");
     }
 
     /** An error; {@code outcome} says whether the request may have had an effect. */
-    static Answer error(int status, String message, Outcome outcome) {
+    static Response error(int status, String message, Outcome outcome) {
         Map<String, @Nullable Object> envelope = new LinkedHashMap<>();
         envelope.put("code", status);
         envelope.put("msg", Excerpts.message(message));
         envelope.put("outcome", outcome == Outcome.NOT_APPLIED ? "not_applied" : "unknown");
         int retryAfter = status == 503 || status == 429 ? RETRY_AFTER_SECONDS : 0;
-        return new Answer(status, JSON, Json.write(envelope).getBytes(UTF_8), retryAfter, "");
+        return new Response(status, JSON, Json.write(envelope).getBytes(UTF_8), retryAfter, "");
     }
 
     /** Adds an Allow header, unless {@code methods} is empty. */
-    Answer allowing(String methods) {
+    Response allowing(String methods) {
         return methods.isEmpty() ? this : with("allow", methods);
     }
 
     /** Adds a header. The value must not come from a client. */
-    Answer with(String name, String value) {
-        return new Answer(status, contentType, body, retryAfterSeconds, headers + "\r\n" + name + ": " + value);
+    Response with(String name, String value) {
+        return new Response(status, contentType, body, retryAfterSeconds, headers + "\r\n" + name + ": " + value);
     }
 
-    Answer withRevision(long revision) {
+    Response withRevision(long revision) {
         return with("flotilla-revision", Long.toString(revision));
     }
 
     /** Success, with a body that is not an envelope. */
-    static Answer content(String type, byte[] body) {
-        return new Answer(200, type, body, 0, "");
+    static Response content(String type, byte[] body) {
+        return new Response(200, type, body, 0, "");
     }
 
     /** A JSON response with a custom envelope. */
-    static Answer json(int status, Object envelope) {
-        return new Answer(status, JSON, Json.bytes(envelope), 0, "");
+    static Response json(int status, Object envelope) {
+        return new Response(status, JSON, Json.bytes(envelope), 0, "");
     }
 }

@@ -13,16 +13,16 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /** Encodes HTTP/1.1 responses (RFC 9112 §2.1): status line, headers and body. */
-final class AnswerCodec {
+final class ResponseCodec {
     private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(US_ASCII);
 
     /** The Connection header of a response. */
     enum Connection {
         /** No header: HTTP/1.1 keeps the connection open by default. */
-        STAYS(""),
+        DEFAULT(""),
         /** An HTTP/1.0 client that asked for keep-alive needs this confirmation. */
-        KEPT("\r\nconnection: keep-alive"),
-        ENDS("\r\nconnection: close");
+        KEEP_ALIVE("\r\nconnection: keep-alive"),
+        CLOSE("\r\nconnection: close");
 
         private final String header;
 
@@ -45,46 +45,46 @@ final class AnswerCodec {
 
     private static volatile Second now = Second.of(0);
 
-    private AnswerCodec() {}
+    private ResponseCodec() {}
 
     /** @param isHead whether the request was HEAD, whose response has a Content-Length but no body */
-    static ByteBuf encode(Answer answer, Connection connection, boolean isHead) {
+    static ByteBuf encode(Response response, Connection connection, boolean isHead) {
         long second = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
         Second at = now;
         if (at.number != second) {
             at = Second.of(second);
             now = at;
         }
-        return Unpooled.wrappedBuffer(bytes(answer, connection, isHead, at.date));
+        return Unpooled.wrappedBuffer(bytes(response, connection, isHead, at.date));
     }
 
     /** Returns the interim response 100 Continue. */
-    static ByteBuf goOn() {
+    static ByteBuf continueResponse() {
         return Unpooled.wrappedBuffer(CONTINUE);
     }
 
-    private static byte[] bytes(Answer answer, Connection connection, boolean isHead, String date) {
+    private static byte[] bytes(Response response, Connection connection, boolean isHead, String date) {
         StringBuilder head = new StringBuilder(200)
                 .append("HTTP/1.1 ")
-                .append(answer.status())
+                .append(response.status())
                 .append(' ')
-                .append(HttpResponseStatus.valueOf(answer.status()).reasonPhrase())
+                .append(HttpResponseStatus.valueOf(response.status()).reasonPhrase())
                 .append("\r\ncontent-type: ")
-                .append(answer.contentType())
+                .append(response.contentType())
                 .append("\r\ncontent-length: ")
-                .append(answer.body().length)
+                .append(response.body().length)
                 .append(date)
                 .append(connection.header)
-                .append(answer.headers());
-        if (answer.retryAfterSeconds() > 0) {
-            head.append("\r\nretry-after: ").append(answer.retryAfterSeconds());
+                .append(response.headers());
+        if (response.retryAfterSeconds() > 0) {
+            head.append("\r\nretry-after: ").append(response.retryAfterSeconds());
         }
         byte[] start = head.append("\r\n\r\n").toString().getBytes(US_ASCII);
         if (isHead) {
             return start;
         }
-        byte[] all = Arrays.copyOf(start, start.length + answer.body().length);
-        System.arraycopy(answer.body(), 0, all, start.length, answer.body().length);
+        byte[] all = Arrays.copyOf(start, start.length + response.body().length);
+        System.arraycopy(response.body(), 0, all, start.length, response.body().length);
         return all;
     }
 }

@@ -16,11 +16,11 @@ import java.util.concurrent.TimeUnit;
  * Briefly runs a single node and sends it typical requests, so that {@code -XX:ArchiveClassesAtExit} archives the
  * classes that a node loads. Nodes start faster with that class data sharing (CDS) archive.
  */
-final class Rehearsal {
+final class CdsTrainingRun {
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(20);
     private static final long PAUSE_MS = 20;
 
-    private Rehearsal() {}
+    private CdsTrainingRun() {}
 
     /** @param args a scratch data directory */
     public static void main(String[] args) throws Exception {
@@ -35,9 +35,9 @@ final class Rehearsal {
                 "--data.dir=" + Path.of(args[0]).toAbsolutePath()));
         try (KvNode node = KvNode.start(config)) {
             long startNs = System.nanoTime();
-            while (!ask(node, "GET /readyz").startsWith("HTTP/1.1 200")) {
+            while (!send(node, "GET /readyz").startsWith("HTTP/1.1 200")) {
                 if (System.nanoTime() - startNs > PATIENCE_NS) {
-                    throw new IOException("the node did not become ready: " + ask(node, "GET /readyz"));
+                    throw new IOException("the node did not become ready: " + send(node, "GET /readyz"));
                 }
                 Thread.sleep(PAUSE_MS);
             }
@@ -47,7 +47,7 @@ final class Rehearsal {
                     "GET /raft/key?key=k&raw=true",
                     "DELETE /raft/key?key=k",
                     "GET /raft/info")) {
-                String answer = ask(node, request);
+                String answer = send(node, request);
                 if (!answer.startsWith("HTTP/1.1 200")) {
                     throw new IOException(request + " returned " + answer);
                 }
@@ -55,7 +55,7 @@ final class Rehearsal {
         }
     }
 
-    private static String ask(KvNode node, String request) throws IOException {
+    private static String send(KvNode node, String request) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.httpPort())) {
             socket.getOutputStream()
                     .write((request + " HTTP/1.1\r\nhost: n1\r\nconnection: close\r\n\r\n").getBytes(US_ASCII));

@@ -8,11 +8,10 @@ import java.util.concurrent.TimeUnit;
  * Enforces the request, write and idle timeouts of a connection. It uses one timer per connection, which is
  * rescheduled if it fires early, instead of one per request. Owned by the connection's event loop.
  */
-@SuppressWarnings(
-        "FutureReturnValueIgnored") // a failed write or close ends the connection
-public final class SenderWatch extends ChannelInboundHandlerAdapter {
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
+public final class TimeoutHandler extends ChannelInboundHandlerAdapter {
     /** The user event that is fired when a request does not arrive in time. */
-    public static final Object TOO_SLOW = new Object();
+    public static final Object REQUEST_TIMEOUT = new Object();
 
     static final long BUSY = Long.MAX_VALUE;
 
@@ -23,7 +22,7 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
         WRITING
     }
 
-    private final Patience patience;
+    private final ClientTimeouts timeouts;
     private State state = State.IDLE;
     private long deadlineNs;
     /** The {@link System#nanoTime} at which the connection became idle; {@link #BUSY} during a request. */
@@ -32,14 +31,14 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
     private volatile boolean last;
     private boolean removed;
 
-    public SenderWatch(Patience patience) {
-        this.patience = patience;
-        enter(State.IDLE, patience.idleMs());
+    public TimeoutHandler(ClientTimeouts timeouts) {
+        this.timeouts = timeouts;
+        enter(State.IDLE, timeouts.idleMs());
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        arm(ctx, patience.requestMs());
+        arm(ctx, timeouts.requestMs());
     }
 
     @Override
@@ -50,7 +49,7 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (state == State.IDLE) {
-            enter(State.RECEIVING, patience.requestMs());
+            enter(State.RECEIVING, timeouts.requestMs());
         }
         ctx.fireChannelRead(message);
     }
@@ -62,12 +61,12 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
 
     /** Call when the response is handed to the socket. */
     public void writing() {
-        enter(State.WRITING, patience.writeMs());
+        enter(State.WRITING, timeouts.writeMs());
     }
 
     /** Call when the response is written. */
     public void idle() {
-        enter(State.IDLE, patience.idleMs());
+        enter(State.IDLE, timeouts.idleMs());
     }
 
     /** Any thread. */
@@ -76,11 +75,11 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
     }
 
     /** Makes the next response the final one, because the server is stopping. Any thread. */
-    void endWithNextAnswer() {
+    void closeAfterNextResponse() {
         last = true;
     }
 
-    public boolean endsWithNextAnswer() {
+    public boolean closesAfterNextResponse() {
         return last;
     }
 
@@ -100,14 +99,14 @@ public final class SenderWatch extends ChannelInboundHandlerAdapter {
             return;
         }
         long leftNs = deadlineNs - System.nanoTime();
-        if (state == State.IDLE && patience.idleMs() == Patience.UNLIMITED) {
-            arm(ctx, patience.requestMs());
+        if (state == State.IDLE && timeouts.idleMs() == ClientTimeouts.UNLIMITED) {
+            arm(ctx, timeouts.requestMs());
         } else if (leftNs > 0) {
             // A request that starts meanwhile has a shorter deadline.
-            arm(ctx, Math.min(patience.requestMs(), TimeUnit.NANOSECONDS.toMillis(leftNs) + 1));
+            arm(ctx, Math.min(timeouts.requestMs(), TimeUnit.NANOSECONDS.toMillis(leftNs) + 1));
         } else if (state == State.RECEIVING) {
             serving();
-            ctx.fireUserEventTriggered(TOO_SLOW);
+            ctx.fireUserEventTriggered(REQUEST_TIMEOUT);
         } else {
             ctx.close();
         }

@@ -17,19 +17,18 @@ import java.util.function.Consumer;
  * written. After a final response it lingers, so that the client can read that response. Owned by the connection's
  * event loop.
  */
-@SuppressWarnings(
-        "FutureReturnValueIgnored") // a failed write or close ends the connection
-public abstract class Conversation extends ChannelInboundHandlerAdapter {
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
+public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     /**
      * How long input is discarded after the final response. Closing with unread input would reset the connection and
      * lose the response.
      */
     private static final int LINGER_MS = 2_000;
 
-    private final SenderWatch watch;
+    private final TimeoutHandler watch;
 
     /** Whether a read is pending. */
-    private boolean asked;
+    private boolean readPending;
 
     /** True from the end of a request until its response is written. */
     private boolean serving;
@@ -40,40 +39,40 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
     /** Whether the final response has been sent. Further input is discarded. */
     private boolean ending;
 
-    protected Conversation(SenderWatch watch) {
+    protected ClientConnection(TimeoutHandler watch) {
         this.watch = watch;
     }
 
-    /** Returns a handler for a connection over the limit. It sends {@code answer} and reads no request. */
-    public static Conversation farewell(SenderWatch watch, Object answer) {
-        return new Conversation(watch) {
+    /** Returns a handler for a connection over the limit. It sends {@code response} and reads no request. */
+    public static ClientConnection rejecting(TimeoutHandler watch, Object response) {
+        return new ClientConnection(watch) {
             @Override
             public void channelActive(ChannelHandlerContext ctx) {
-                answerLast(ctx, answer);
+                respondAndClose(ctx, response);
             }
 
             @Override
-            protected void received(ChannelHandlerContext ctx, Object message) {}
+            protected void onMessage(ChannelHandlerContext ctx, Object message) {}
 
             @Override
-            protected void tooSlow(ChannelHandlerContext ctx) {}
+            protected void onRequestTimeout(ChannelHandlerContext ctx) {}
         };
     }
 
     /**
-     * Handles a message, which is released afterwards. Must lead to {@link #ask}, {@link #serve} or {@link
-     * #answerLast}.
+     * Handles a message, which is released afterwards. Must lead to {@link #readNext}, {@link #serve} or {@link
+     * #respondAndClose}.
      */
-    protected abstract void received(ChannelHandlerContext ctx, Object message);
+    protected abstract void onMessage(ChannelHandlerContext ctx, Object message);
 
-    /** Reports to the client, with {@link #answerLast}, that its request did not arrive in time. */
-    protected abstract void tooSlow(ChannelHandlerContext ctx);
+    /** Reports to the client, with {@link #respondAndClose}, that its request did not arrive in time. */
+    protected abstract void onRequestTimeout(ChannelHandlerContext ctx);
 
     /** Releases the buffers of an incomplete request. */
-    protected void forget() {}
+    protected void discardRequest() {}
 
-    protected final void ask(ChannelHandlerContext ctx) {
-        asked = true;
+    protected final void readNext(ChannelHandlerContext ctx) {
+        readPending = true;
         ctx.read();
     }
 
@@ -90,20 +89,20 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /** True once {@link #answerLast} was called. */
+    /** True once {@link #respondAndClose} was called. */
     protected final boolean isEnding() {
         return ending;
     }
 
-    /** Whether the server is stopping, so that the current request must end with {@link #answerLast}. */
-    protected final boolean endsWithNextAnswer() {
-        return watch.endsWithNextAnswer();
+    /** Whether the server is stopping, so that the current request must end with {@link #respondAndClose}. */
+    protected final boolean closesAfterNextResponse() {
+        return watch.closesAfterNextResponse();
     }
 
     /** Writes a response, and then reads the next request. */
-    protected final void answer(ChannelHandlerContext ctx, Object answer) {
+    protected final void respond(ChannelHandlerContext ctx, Object response) {
         watch.writing();
-        ctx.writeAndFlush(answer).addListener(done -> {
+        ctx.writeAndFlush(response).addListener(done -> {
             if (done.isSuccess()) {
                 next(ctx);
             } else {
@@ -119,17 +118,17 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
     }
 
     /** Writes the final response, shuts down the output, and closes the connection after {@link #LINGER_MS}. */
-    protected final void answerLast(ChannelHandlerContext ctx, Object answer) {
+    protected final void respondAndClose(ChannelHandlerContext ctx, Object response) {
         ending = true;
         watch.writing();
-        ctx.writeAndFlush(answer).addListener(done -> {
+        ctx.writeAndFlush(response).addListener(done -> {
             if (!done.isSuccess() || !(ctx.channel() instanceof DuplexChannel channel)) {
                 ctx.close();
                 return;
             }
             SslHandler tls = ctx.pipeline().get(SslHandler.class);
-            ChannelFuture told = tls == null ? ctx.newSucceededFuture() : tls.closeOutbound();
-            told.addListener(said -> channel.shutdownOutput());
+            ChannelFuture closeNotify = tls == null ? ctx.newSucceededFuture() : tls.closeOutbound();
+            closeNotify.addListener(sent -> channel.shutdownOutput());
             channel.config().setAutoRead(true);
             ctx.executor().schedule(() -> ctx.close(), LINGER_MS, TimeUnit.MILLISECONDS);
         });
@@ -137,23 +136,23 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        ask(ctx);
+        readNext(ctx);
     }
 
     /** Reads again if the last read did not complete a message. */
     @Override
     public final void channelReadComplete(ChannelHandlerContext ctx) {
-        if (asked) {
+        if (readPending) {
             ctx.read();
         }
     }
 
     @Override
     public final void channelRead(ChannelHandlerContext ctx, Object message) {
-        asked = false;
+        readPending = false;
         try {
             if (!ending) {
-                received(ctx, message);
+                onMessage(ctx, message);
             }
         } finally {
             ReferenceCountUtil.release(message);
@@ -162,9 +161,9 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
 
     @Override
     public final void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-        if (event == SenderWatch.TOO_SLOW && !ending) {
-            forget();
-            tooSlow(ctx);
+        if (event == TimeoutHandler.REQUEST_TIMEOUT && !ending) {
+            discardRequest();
+            onRequestTimeout(ctx);
         } else if (event instanceof ChannelInputShutdownEvent || event instanceof SslCloseCompletionEvent) {
             inputEnded = true;
             if (ending) {
@@ -177,12 +176,12 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
 
     @Override
     public final void channelInactive(ChannelHandlerContext ctx) {
-        forget();
+        discardRequest();
     }
 
     @Override
     public final void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        forget();
+        discardRequest();
         ctx.close();
     }
 
@@ -190,7 +189,7 @@ public abstract class Conversation extends ChannelInboundHandlerAdapter {
     private void next(ChannelHandlerContext ctx) {
         serving = false;
         watch.idle();
-        ask(ctx);
+        readNext(ctx);
         closeIfDone(ctx);
     }
 

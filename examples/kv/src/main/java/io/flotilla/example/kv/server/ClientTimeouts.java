@@ -7,7 +7,7 @@ package io.flotilla.example.kv.server;
  * @param idleMs between a response and the next request; {@link #UNLIMITED} to keep idle connections open
  * @param writeMs for the client to read a response
  */
-public record Patience(int requestMs, int idleMs, int writeMs) {
+public record ClientTimeouts(int requestMs, int idleMs, int writeMs) {
     /** Disables the idle timeout. */
     public static final int UNLIMITED = -1;
 }
