@@ -17,7 +17,7 @@ final class Flags {
             new CommandLine(options)
                     .setOverwrittenOptionsAllowed(true)
                     .setExpandAtFiles(false)
-                    .registerConverter(Path.class, text -> Path.of(text).toAbsolutePath())
+                    .registerConverter(Path.class, Flags::toDirectory)
                     .registerConverter(boolean.class, Flags::toBoolean)
                     .parseArgs(arguments.toArray(String[]::new));
             return options;
@@ -36,6 +36,14 @@ final class Flags {
             System.exit(2);
             throw e;
         }
+    }
+
+    /** An empty path would select the working directory, which the run would then delete. */
+    private static Path toDirectory(String text) {
+        if (text.isEmpty()) {
+            throw new CommandLine.TypeConversionException("it must not be empty");
+        }
+        return Path.of(text).toAbsolutePath();
     }
 
     private static boolean toBoolean(String text) {

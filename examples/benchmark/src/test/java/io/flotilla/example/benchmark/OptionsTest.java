@@ -44,6 +44,7 @@ final class OptionsTest {
     @Test
     void mistakesAreNamed() {
         assertThatThrownBy(() -> Options.parse(List.of())).hasMessageContaining("write, read or idle");
+        assertThatThrownBy(() -> Options.parse(List.of("write", "--dir="))).hasMessageContaining("must not be empty");
         assertThatThrownBy(() -> Options.parse(List.of("scan"))).hasMessageContaining("\"scan\"");
         assertThatThrownBy(() -> Options.parse(List.of("write", "--windows=1"))).hasMessageContaining("--windows");
         assertThatThrownBy(() -> Options.parse(List.of("write", "window=1"))).hasMessageContaining("window=1");
