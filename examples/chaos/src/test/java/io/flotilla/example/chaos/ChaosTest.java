@@ -14,29 +14,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Short runs with real processes, and that a wrong history is noticed. */
+/** Checks that a wrong history is detected. The passing runs are in .ci/run. */
 @Tag("long")
 class ChaosTest {
     @TempDir
     Path directory;
 
     @Test
-    void aFewFaultsLeaveALinearizableHistoryAndNothingBehind() throws Exception {
+    void anAnswerThatIsChangedBehindItsBackIsNoticed() throws Exception {
         Path history = directory.resolve("history.jsonl");
-        assertThat(run("--seconds=12", "--seed=3", "--history=" + history)).isZero();
-        try (Stream<Path> left = Files.list(directory.resolve("runs"))) {
-            assertThat(left).isEmpty();
-        }
-        assertThat(checkHistory(history)).isZero();
-        Sabotage.changeOneAnswer(history);
+        assertThat(run("--seconds=4", "--seed=2", "--sabotage", "--history=" + history))
+                .isEqualTo(1);
         assertThat(checkHistory(history)).isEqualTo(1);
         Files.writeString(history, "{\"process\":");
         assertThat(checkHistory(history)).isEqualTo(2);
-    }
-
-    @Test
-    void anAnswerThatIsChangedBehindItsBackIsNoticed() {
-        assertThat(run("--seconds=4", "--seed=2", "--sabotage")).isEqualTo(1);
     }
 
     @Test

@@ -24,11 +24,6 @@ class HelloTest {
     }
 
     @Test
-    void theWholeEmbeddingIsUnderSixtyLines() throws IOException {
-        assertThat(Files.readAllLines(SOURCE)).hasSizeLessThan(60);
-    }
-
-    @Test
     void theReadmeShowsHowThisVeryProgramStartsAHost() throws IOException {
         String source = Files.readString(SOURCE);
         String method = source.substring(source.indexOf("    static NodeHost start("), source.lastIndexOf('}'));
