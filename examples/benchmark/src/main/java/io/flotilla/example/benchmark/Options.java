@@ -2,6 +2,7 @@ package io.flotilla.example.benchmark;
 
 import static io.flotilla.example.benchmark.Flags.require;
 import static io.flotilla.example.benchmark.Flags.requireWithin;
+import static picocli.CommandLine.Help.Visibility.ALWAYS;
 
 import io.flotilla.config.Limits;
 import java.nio.file.Path;
@@ -45,19 +46,44 @@ final class Options {
     @Option(names = "--machine", description = "disk: on-disk state machine; memory: no log compaction.")
     private String machine = "disk";
 
-    @Option(names = "--apply-with-step", arity = "1", description = "Run the state machine on the protocol thread.")
+    @Option(
+            names = "--apply-with-step",
+            arity = "1",
+            paramLabel = "BOOL",
+            showDefaultValue = ALWAYS,
+            description = "Run the state machine on the protocol thread.")
     boolean applyWithStep = true;
 
-    @Option(names = "--event-loop", arity = "1", description = "Run the protocol on the transport's event loop.")
+    @Option(
+            names = "--event-loop",
+            arity = "1",
+            paramLabel = "BOOL",
+            showDefaultValue = ALWAYS,
+            description = "Run the protocol on the transport's event loop.")
     boolean eventLoop = true;
 
-    @Option(names = "--sessions", arity = "1", description = "Write through one client session per group.")
+    @Option(
+            names = "--sessions",
+            arity = "1",
+            paramLabel = "BOOL",
+            showDefaultValue = ALWAYS,
+            description = "Write through one client session per group.")
     boolean sessions;
 
-    @Option(names = "--metrics", arity = "1", description = "Record Micrometer metrics and scrape them every second.")
+    @Option(
+            names = "--metrics",
+            arity = "1",
+            paramLabel = "BOOL",
+            showDefaultValue = ALWAYS,
+            description = "Record Micrometer metrics and scrape them every second.")
     boolean metrics;
 
-    @Option(names = "--lease", arity = "1", description = "Read with a 500 ms leader lease.")
+    @Option(
+            names = "--lease",
+            arity = "1",
+            paramLabel = "BOOL",
+            showDefaultValue = ALWAYS,
+            description = "Read with a 500 ms leader lease.")
     boolean lease;
 
     @Option(names = "--dir", description = Flags.DIRECTORY)
