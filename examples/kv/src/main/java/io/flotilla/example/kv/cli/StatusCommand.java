@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -38,7 +37,7 @@ final class StatusCommand extends ClusterAction {
                     node.leaders(),
                     report == null ? "-" : size(report.diskBytes()),
                     report == null ? "-" : size(report.reclaimableBytes()),
-                    version(report));
+                    version(status, node));
         }
         StringBuilder text = new StringBuilder("Cluster " + status.deployment() + ": " + status.groups()
                 + " groups, each on " + (status.replicas() == 0 ? "every node" : status.replicas() + " nodes") + "; "
@@ -53,9 +52,17 @@ final class StatusCommand extends ClusterAction {
                 : 0;
     }
 
-    /** Returns "-" for a node that sent no report, and "&lt;0.4" for one whose report has no version. */
-    static String version(@Nullable NodeReport report) {
-        return report == null ? "-" : Objects.requireNonNullElse(report.version(), "<0.4");
+    /** A node of release 0.3 reports no version, and also drops the versions from the reports that it passes on. */
+    static String version(ClusterStatus status, ClusterStatus.Node node) {
+        NodeReport report = node.report();
+        if (report == null) {
+            return "-";
+        }
+        boolean isComplete = node.id().equals(status.node())
+                || status.nodes().stream()
+                        .map(ClusterStatus.Node::report)
+                        .anyMatch(each -> each != null && each.version() != null);
+        return Objects.requireNonNullElse(report.version(), isComplete ? "<0.4" : "unknown");
     }
 
     private int listGroups() throws IOException {
