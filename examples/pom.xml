@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-parent</artifactId><version>0.1.0-SNAPSHOT</version></parent>
+  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-parent</artifactId><version>0.4.0</version></parent>
   <artifactId>flotilla-examples</artifactId>
   <name>Flotilla: examples</name>
   <packaging>pom</packaging>
@@ -20,6 +20,7 @@
     <module>ledger</module>
     <module>kv/client</module>
     <module>kv</module>
+    <module>demo</module>
     <module>ondisk</module>
     <module>benchmark</module>
     <module>chaos</module>

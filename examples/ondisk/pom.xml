@@ -3,13 +3,14 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.1.0-SNAPSHOT</version></parent>
+  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.4.0</version></parent>
   <artifactId>flotilla-example-ondisk</artifactId>
   <name>Flotilla example: on-disk state machines</name>
 
   <dependencies>
     <dependency><groupId>org.lmdbjava</groupId><artifactId>lmdbjava</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <!-- Only its structs and the binary protocol are used, none of its servers and clients. -->
     <dependency>
@@ -27,7 +28,7 @@
 
   <build>
     <plugins>
-      <!-- What thrift made of src/main/thrift/ondisk.thrift, which says how. -->
+      <!-- Generated from src/main/thrift/ondisk.thrift by src/generated/regenerate.sh. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
@@ -41,7 +42,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- What the scripts put on the class path, beside this module's classes. -->
+      <!-- Copies the dependencies for the scripts' class path. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

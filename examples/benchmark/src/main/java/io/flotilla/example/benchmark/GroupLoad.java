@@ -3,32 +3,32 @@ package io.flotilla.example.benchmark;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One group under load: who leads it, and what it answered. Answers are counted per replica that gave them, because one replica completes the
- * requests of a group one after the other: so nothing here is shared by two writers, and the count costs next to nothing.
+ * The leader and the completion counts of one group under load. Completions are counted per replica, because a replica
+ * completes a group's requests in sequence, so each counter has a single writer.
  */
 final class GroupLoad {
     private static final int SEQUENCE_BYTES = 8;
 
-    /** What one replica answered; written by the thread that completes its requests. */
-    private static final class Answers {
+    /** The counts of one replica, written by the thread that completes its requests. */
+    private static final class Counts {
         /** Requests completed since the load began. */
         private long completed;
-        /** Those of the measured interval. */
+        /** Requests completed in the measured interval. */
         private long measured;
     }
 
     private final int number;
     private final int payloadBytes;
     private final AtomicLong sequence = new AtomicLong();
-    private final Answers[] answers = new Answers[Target.REPLICAS];
+    private final Counts[] counts = new Counts[Target.REPLICAS];
     private volatile int leader;
 
     GroupLoad(int number, int payloadBytes, int leader) {
         this.number = number;
         this.payloadBytes = payloadBytes;
         this.leader = leader;
-        for (int i = 0; i < answers.length; i++) {
-            answers[i] = new Answers();
+        for (int i = 0; i < counts.length; i++) {
+            counts[i] = new Counts();
         }
     }
 
@@ -36,23 +36,23 @@ final class GroupLoad {
         return number;
     }
 
-    /** The replica to ask; -1 while none is known. */
+    /** Returns the leader's replica; -1 if it is unknown. */
     int leader() {
         return leader;
     }
 
-    void forgetLeader() {
+    void clearLeader() {
         leader = -1;
     }
 
-    /** True if the leader was another one before. */
-    boolean learnLeader(int replica) {
+    /** Sets the leader, and returns whether it changed. */
+    boolean updateLeader(int replica) {
         boolean changed = leader != replica;
         leader = replica;
         return changed;
     }
 
-    /** A new array for every proposal, with a number at its beginning. */
+    /** Returns a new payload that starts with a sequence number. */
     byte[] nextPayload() {
         byte[] payload = new byte[payloadBytes];
         long value = sequence.getAndIncrement();
@@ -62,9 +62,8 @@ final class GroupLoad {
         return payload;
     }
 
-    /** Counts an answer. */
     void completed(int replica, boolean measured) {
-        Answers mine = answers[replica];
+        Counts mine = counts[replica];
         mine.completed++;
         mine.measured += measured ? 1 : 0;
     }
@@ -72,7 +71,7 @@ final class GroupLoad {
     /** Requests completed since the load began. Exact once the load has ended. */
     long completed() {
         long sum = 0;
-        for (Answers each : answers) {
+        for (Counts each : counts) {
             sum += each.completed;
         }
         return sum;
@@ -81,7 +80,7 @@ final class GroupLoad {
     /** Requests of the measured interval. Exact once the load has ended. */
     long measured() {
         long sum = 0;
-        for (Answers each : answers) {
+        for (Counts each : counts) {
             sum += each.measured;
         }
         return sum;

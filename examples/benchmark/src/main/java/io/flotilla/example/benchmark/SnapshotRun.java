@@ -10,38 +10,41 @@ import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 
 /**
- * Measures writes beside snapshots, and the same writes without.
+ * Compares writes during snapshots with the same writes without them.
  *
- * <pre>
- *   groups:  [0, n) never snapshot     [n, 2n) snapshot again and again     [2n, 2n + m) keep their state on disk     the last two have a large one
+ * <p>Groups {@code [0, n)} never take snapshots, and {@code [n, 2n)} take them repeatedly. Groups {@code [2n, 2n + m)}
+ * have on-disk state machines. The last two groups have a large state. The phases are:
  *
- *   those on disk alone ── and while the first large one streams to a fourth host ── the other streams, nothing else happens: memory
- *   ── both kinds of small groups in turns
- * </pre>
+ * <ol>
+ *   <li>Write to the on-disk groups, first alone and then while a large snapshot streams to a fourth host.
+ *   <li>Measure memory while the other large snapshot streams, without any load.
+ *   <li>Write to the two kinds of small groups alternately.
+ * </ol>
  *
- * Logs are compacted behind a state on disk. One that only grows has an index in the heap that does so too, and what collecting that takes would be measured.
+ * <p>The first phase uses on-disk state machines because their logs are compacted. An uncompacted log has a growing
+ * index on the heap, and its garbage collection would distort the result.
  */
 final class SnapshotRun {
-    /** The last one joins groups with a large state. */
+    /** The extra host joins the groups that have a large state. */
     static final int HOSTS = Target.REPLICAS + 1;
 
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final long LEADERS_MS = 120_000;
-    /** From the first request to the measurement; less with a shorter warm-up. */
+    /** The ramp-up before a measurement, unless the warm-up is shorter. */
     private static final long SETTLE_MS = 1000;
 
     private static final long STOP_MS = 15_000;
     private static final int POLL_MS = 5;
-    private static final long REST_MS = 300;
+    private static final long QUIET_PERIOD_MS = 300;
     private static final double P99 = 99;
 
-    /** What happens while writes are measured. */
+    /** The activity during which writes are measured. */
     @FunctionalInterface
     private interface Event {
         void run() throws InterruptedException;
     }
 
-    /** What was measured of writes under one circumstance, in one interval or several. */
+    /** The write measurements under one condition, over one or more intervals. */
     private static final class Writes {
         private final Histogram latencies = Latencies.emptyHistogram();
         private long cpuNanos;
@@ -60,28 +63,28 @@ final class SnapshotRun {
         this.options = options;
         this.cluster = cluster;
         this.line = line;
-        this.stateBytes = (long) options.stateMb() << 20;
+        this.stateBytes = (long) options.stateMb << 20;
     }
 
-    /** Puts what was found into the line. Blocks. True if every write was answered in the end. */
+    /** Adds the results to the line. Blocks. Returns whether every write completed. */
     boolean run() throws InterruptedException {
-        int groups = options.groups();
-        line.put("state_mb", options.stateMb())
-                .put("others", options.others())
+        int groups = options.groups;
+        line.put("state_mb", options.stateMb)
+                .put("others", options.others)
                 .put("groups", groups)
-                .put("snapshot_after", options.snapshotAfter())
-                .put("payload", options.payloadBytes())
-                .put("window", options.window());
-        cluster.startGroups(0, groups, SnapshotRun::neverSaved, cluster.inMemory());
+                .put("snapshot_after", options.snapshotAfter)
+                .put("payload", options.payloadBytes)
+                .put("window", options.window);
+        cluster.startGroups(0, groups, SnapshotRun::withoutSnapshots, cluster.inMemory());
         cluster.startGroups(
                 groups,
                 groups,
-                group -> group.withSnapshotAfter(options.snapshotAfter(), Long.MAX_VALUE),
+                group -> group.withSnapshotAfter(options.snapshotAfter, Long.MAX_VALUE),
                 cluster.inMemory());
         int others = 2 * groups;
-        cluster.startGroups(others, options.others(), UnaryOperator.identity(), cluster.onDisk(options.directory()));
-        int firstLarge = others + options.others();
-        cluster.startGroups(firstLarge, 2, SnapshotRun::neverSaved, large);
+        cluster.startGroups(others, options.others, UnaryOperator.identity(), cluster.onDisk(options.directory));
+        int firstLarge = others + options.others;
+        cluster.startGroups(firstLarge, 2, SnapshotRun::withoutSnapshots, large);
         int all = firstLarge + 2;
         if (!Leaders.await(cluster, all, LEADERS_MS) || Leaders.spread(cluster, all, LEADERS_MS) > 0) {
             line.put("failed", "not every group has its leader");
@@ -90,7 +93,7 @@ final class SnapshotRun {
         Event warmup = () -> Thread.sleep(warmupMs());
         measure(new Writes(), groups, groups, warmup);
         measure(new Writes(), 0, groups, warmup);
-        measure(new Writes(), others, options.others(), warmup);
+        measure(new Writes(), others, options.others, warmup);
         measureStream(others, firstLarge);
         measureMemory(firstLarge + 1);
         measureSmall();
@@ -98,20 +101,20 @@ final class SnapshotRun {
         return stuck == 0;
     }
 
-    private static GroupConfig neverSaved(GroupConfig group) {
+    private static GroupConfig withoutSnapshots(GroupConfig group) {
         return group.withSnapshotAfter(Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
     private void measureStream(int others, int group) throws InterruptedException {
         prepare(group);
         Writes without = new Writes();
-        measure(without, others, options.others(), this::measuredSeconds);
+        measure(without, others, options.others, this::measuredSeconds);
         Writes with = new Writes();
         long[] tookNs = new long[1];
-        measure(with, others, options.others(), () -> {
-            long begun = System.nanoTime();
+        measure(with, others, options.others, () -> {
+            long startNs = System.nanoTime();
             join(group);
-            tookNs[0] = System.nanoTime() - begun;
+            tookNs[0] = System.nanoTime() - startNs;
         });
         line.put("stream_s", tookNs[0] / 1e9);
         putRatio("stream", without, with);
@@ -127,12 +130,12 @@ final class SnapshotRun {
     }
 
     private void measureSmall() throws InterruptedException {
-        int groups = options.groups();
+        int groups = options.groups;
         Writes without = new Writes();
         Writes with = new Writes();
         long[] made = new long[1];
-        for (int turn = 0; turn < options.turns(); turn++) {
-            awaitRest();
+        for (int turn = 0; turn < options.turns; turn++) {
+            awaitNoSnapshots();
             measure(without, 0, groups, this::measuredSeconds);
             measure(with, groups, groups, () -> {
                 long before = snapshots();
@@ -144,7 +147,7 @@ final class SnapshotRun {
                 .filter(group -> cluster.host(0).info(Cluster.groupId(group)).firstIndex() > 1)
                 .count();
         line.put("small_compacted", compacted);
-        line.put("small_snapshots_per_s", (double) made[0] / options.turns() / options.seconds());
+        line.put("small_snapshots_per_s", (double) made[0] / options.turns / options.seconds);
         putRatio("small", without, with);
     }
 
@@ -159,8 +162,8 @@ final class SnapshotRun {
     }
 
     /**
-     * @param usualUs how often a client writes that does not wait for its answers
-     * @return the p99 of such a client: the closed loop asks for little while everything stands still, and so makes little of it
+     * @param usualUs the request interval of an equivalent open-loop client
+     * @return the p99 corrected for coordinated omission, because a closed loop sends few requests during a stall
      */
     private double putWrites(String name, String circumstance, Writes writes, long usualUs) {
         Histogram latencies = writes.latencies;
@@ -175,15 +178,15 @@ final class SnapshotRun {
         return steadyP99;
     }
 
-    /** Writes to the groups {@code [first, first + count)} while something happens. */
+    /** Measures writes to the groups {@code [first, first + count)} during an event. */
     private void measure(Writes writes, int first, int count, Event event) throws InterruptedException {
-        try (Load load = new Load(new GroupRange(cluster, first), count, options.payloadBytes(), false)) {
-            load.open(options.window(), Math.min(SETTLE_MS, warmupMs()));
-            Meter before = Meter.read(options.directory());
+        try (Load load = new Load(new GroupRange(cluster, first), count, options.payloadBytes, false)) {
+            load.open(options.window, Math.min(SETTLE_MS, warmupMs()));
+            Meter before = Meter.read(options.directory);
             load.measure(true);
             event.run();
             load.measure(false);
-            writes.cpuNanos += Meter.read(options.directory()).cpuNanos() - before.cpuNanos();
+            writes.cpuNanos += Meter.read(options.directory).cpuNanos() - before.cpuNanos();
             stuck += load.stop(STOP_MS);
             errors += load.errors();
             writes.latencies.add(load.latencies());
@@ -191,45 +194,44 @@ final class SnapshotRun {
     }
 
     private long warmupMs() {
-        return TimeUnit.SECONDS.toMillis(options.warmupSeconds());
+        return TimeUnit.SECONDS.toMillis(options.warmupSeconds);
     }
 
     private void measuredSeconds() throws InterruptedException {
-        Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds()));
+        Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds));
     }
 
-    /** Gives a group its large state, and a log that begins behind the snapshot of it, so that a new member needs that. */
+    /** Gives a group its large state and compacts its log, so that a new member needs the snapshot. */
     private void prepare(int group) throws InterruptedException {
         long id = Cluster.groupId(group);
         NodeHost leader = cluster.host(cluster.leader(group));
-        leader.propose(id, LargeMachine.command(stateBytes), PATIENCE).join();
-        leader.snapshot(id, PATIENCE).join();
+        leader.propose(id, LargeMachine.command(stateBytes), TIMEOUT).join();
+        leader.snapshot(id, TIMEOUT).join();
         while (leader.info(id).firstIndex() == 1) {
             Thread.sleep(POLL_MS);
         }
     }
 
-    /** The last host becomes a member. Blocks until it has the state. */
+    /** Adds the last host to a group. Blocks until it has the state. */
     private void join(int group) {
         long id = Cluster.groupId(group);
         NodeHost joining = cluster.host(HOSTS - 1);
         joining.startReplica(GroupConfig.joining(id), large);
         cluster.host(0)
-                .addMember(id, Cluster.hostId(HOSTS - 1), joining.localAddress(), PATIENCE)
+                .addMember(id, Cluster.hostId(HOSTS - 1), joining.localAddress(), TIMEOUT)
                 .join();
-        joining.ready(id, PATIENCE).join();
-        if (!Long.valueOf(stateBytes)
-                .equals(joining.read(id, "length", PATIENCE).join())) {
+        joining.ready(id, TIMEOUT).join();
+        if (!Long.valueOf(stateBytes).equals(joining.read(id, "length", TIMEOUT).join())) {
             throw new IllegalStateException("the new member lacks the state: " + joining.info(id));
         }
     }
 
-    /** Waits until no host makes snapshots any more. */
-    private void awaitRest() throws InterruptedException {
+    /** Waits until no host is taking snapshots. */
+    private void awaitNoSnapshots() throws InterruptedException {
         long before = -1;
         for (long now = snapshots(); now != before; now = snapshots()) {
             before = now;
-            Thread.sleep(REST_MS);
+            Thread.sleep(QUIET_PERIOD_MS);
         }
     }
 

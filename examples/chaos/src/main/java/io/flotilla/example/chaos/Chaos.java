@@ -18,12 +18,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One run: nodes, clients, faults, and the verdict. Exit code 0 when the history is linearizable, nothing acknowledged is missing and every
- * node recovered; 1 when something is wrong, and then the run's directory stays; 2 when it cannot begin, as with arguments that make no
- * sense. The last line is one JSON object in any case: {@code good}, and if not, {@code wrong} in words.
+ * One fault-injection run.
+ *
+ * <p>Exit codes: 0 if the history is linearizable, no acknowledged write is lost and every node recovered; 1 on a
+ * failure, which keeps the run's directory; 2 if the run cannot start, as with invalid arguments. The last line is
+ * always a JSON object with {@code good} and, on failure, the reason in {@code wrong}.
  */
 public final class Chaos {
-    private static final int EXIT_WRONG = 1;
+    private static final int EXIT_FAILED = 1;
     private static final int EXIT_USAGE = 2;
 
     private final ChaosOptions options;
@@ -32,80 +34,83 @@ public final class Chaos {
     private final Deployment deployment;
     private final Console console;
 
-    /** Takes a directory that is there, ports and a disk; no node runs yet. */
+    /** Allocates ports and mounts the small disk in an existing directory. It starts no node. */
     Chaos(ChaosOptions options, Path directory, Console console) throws IOException {
         this.options = options;
         this.directory = directory;
         this.console = console;
-        Path named = options.history();
+        Path named = options.history;
         this.history = named == null ? directory.resolve("history.jsonl") : named.toAbsolutePath();
         this.deployment = new Deployment(directory, options.nodes(), options.replicas(), options.operator());
     }
 
-    /** See {@link ChaosOptions#USAGE}. */
+    /** See {@link ChaosOptions}. */
     public static void main(String[] arguments) {
         Console console = new Console(System.out);
         int code;
         try {
             code = run(ChaosOptions.parse(List.of(arguments)), console);
         } catch (IllegalArgumentException e) {
-            code = cannotBegin(console, String.valueOf(e.getMessage()));
+            code = failToStart(console, String.valueOf(e.getMessage()));
         }
         System.exit(code);
     }
 
-    /** Runs; its exit code. */
+    /** Runs, and returns the exit code. */
     static int run(ChaosOptions options, Console console) {
         Chaos chaos;
         try {
-            Path base = Files.createDirectories(options.directory().toAbsolutePath());
+            Path base = Files.createDirectories(options.directory.toAbsolutePath());
             chaos = new Chaos(options, Files.createTempDirectory(base, "run-"), console);
         } catch (IOException e) {
-            return cannotBegin(console, "cannot start: " + e);
+            return failToStart(console, "cannot start: " + e);
         }
         Runtime.getRuntime().addShutdownHook(new Thread(chaos::interrupted, "clean-up")); // Ctrl-C
-        return chaos.run() ? 0 : EXIT_WRONG;
+        return chaos.run() ? 0 : EXIT_FAILED;
     }
 
-    /** Says why on standard error, and its first line in the last line. */
-    private static int cannotBegin(Console console, String why) {
+    /** Prints the reason to standard error, and its first line in the final JSON line. */
+    private static int failToStart(Console console, String why) {
         System.err.println(why);
         Verdict verdict = new Verdict();
-        verdict.wrong(why.lines().findFirst().orElse(""));
+        verdict.addFailure(why.lines().findFirst().orElse(""));
         console.end(verdict.lastLine(null));
         return EXIT_USAGE;
     }
 
-    /** Plays, cleans up, and says how it went; true if all is well. Whatever is thrown on the way is part of the verdict. */
+    /**
+     * Runs the scenario, cleans up and prints the verdict. Returns whether it passed. Any exception becomes part of
+     * the verdict.
+     */
     boolean run() {
         Verdict verdict = verdict();
         try {
-            play(verdict);
+            runScenario(verdict);
         } catch (IOException | MalformedHistoryException e) {
-            verdict.wrong(e);
+            verdict.addFailure(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            verdict.wrong("the run was interrupted");
+            verdict.addFailure("the run was interrupted");
         } catch (RuntimeException | Error e) {
-            e.printStackTrace(); // a mistake of the apparatus, or its own disk or memory
-            verdict.wrong("the test harness failed: " + e);
+            e.printStackTrace(); // a bug in the harness, or it ran out of disk or memory
+            verdict.addFailure("the test harness failed: " + e);
         }
         conclude(verdict);
         return verdict.isGood();
     }
 
-    /** When the process is asked to end. Says nothing and changes nothing when the run has come to its end before. */
+    /** The shutdown hook. It has no effect if the run has already finished. */
     private void interrupted() {
         Verdict verdict = verdict();
-        verdict.wrong("the run was interrupted before its end");
+        verdict.addFailure("the run was interrupted before its end");
         conclude(verdict);
     }
 
     private Verdict verdict() {
         Verdict verdict = new Verdict();
-        verdict.figure("seconds", (long) options.seconds());
-        verdict.figure("seed", options.seed());
-        verdict.figure("nodes", (long) options.nodes());
+        verdict.put("seconds", (long) options.seconds);
+        verdict.put("seed", options.seed);
+        verdict.put("nodes", (long) options.nodes());
         return verdict;
     }
 
@@ -113,39 +118,40 @@ public final class Chaos {
         boolean good = verdict.isGood();
         deployment.close(!good);
         if (!good) {
-            console.say("FAILED: " + verdict.words());
-            console.say("Node data, logs and the client history are kept in " + directory);
+            console.print("FAILED: " + verdict.describe());
+            console.print("Node data, logs and the client history are kept in " + directory);
         }
         console.end(verdict.lastLine(good ? null : directory));
     }
 
-    private void play(Verdict verdict) throws IOException, InterruptedException, MalformedHistoryException {
-        console.say("Starting " + options.nodes() + " nodes behind proxies; seed " + options.seed());
+    private void runScenario(Verdict verdict) throws IOException, InterruptedException, MalformedHistoryException {
+        console.print("Starting " + options.nodes() + " nodes behind proxies; seed " + options.seed);
         deployment.start();
-        console.say("Every group has a leader. Injecting faults under load for " + options.seconds() + " s:");
+        console.print("Every group has a leader. Injecting faults under load for " + options.seconds + " s:");
         try (Recorder recorder = new Recorder(history)) {
-            Workload workload = new Workload(deployment, recorder, options.seed());
-            Nemesis nemesis = new Nemesis(deployment, faults(), options.seed(), console::say);
+            Workload workload = new Workload(deployment, recorder, options.seed);
+            Nemesis nemesis = new Nemesis(deployment, faults(), options.seed, console::print);
             ServiceWatch watch = new ServiceWatch(deployment);
             if (options.operator()) {
                 watch.start();
             }
             workload.start();
             try {
-                nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds()));
-                console.say("All faults are healed. Reading every key on every node.");
+                nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds));
+                console.print("All faults are healed. Reading every key on every node.");
             } catch (Fault.Violation | IOException e) {
-                verdict.wrong(e);
-                console.say("Fault injection stopped early: " + verdict.words() + ". Reading every key on every node.");
+                verdict.addFailure(e);
+                console.print(
+                        "Fault injection stopped early: " + verdict.describe() + ". Reading every key on every node.");
             }
             workload.stop();
             watch.finish(verdict);
             int lost = workload.lost();
             recorder.close();
-            if (options.sabotage()) {
+            if (options.sabotage) {
                 Sabotage.changeOneAnswer(history);
             }
-            judge(verdict, recorder, workload, nemesis, lost);
+            checkResults(verdict, recorder, workload, nemesis, lost);
         }
     }
 
@@ -158,39 +164,39 @@ public final class Chaos {
         return options.replicas() == 0 ? Faults.all() : Faults.duringMoves();
     }
 
-    private void judge(Verdict verdict, Recorder recorder, Workload workload, Nemesis nemesis, int lost)
+    private void checkResults(Verdict verdict, Recorder recorder, Workload workload, Nemesis nemesis, int lost)
             throws IOException, MalformedHistoryException {
         Map<String, Object> operations = new LinkedHashMap<>();
         operations.put("ok", recorder.count(EventType.OK));
         operations.put("fail", recorder.count(EventType.FAIL));
         operations.put("info", recorder.count(EventType.INFO));
-        verdict.figure("operations", operations);
-        verdict.figure("faults", nemesis.counts());
-        verdict.figure("skipped", nemesis.refused());
-        verdict.figure("longest_unavailable_ms", recorder.longestUnavailableMs());
-        verdict.figure("lost", (long) lost);
-        console.say(recorder.count(EventType.OK) + " operations succeeded, " + recorder.count(EventType.FAIL)
+        verdict.put("operations", operations);
+        verdict.put("faults", nemesis.counts());
+        verdict.put("skipped", nemesis.skipped());
+        verdict.put("longest_unavailable_ms", recorder.longestUnavailableMs());
+        verdict.put("lost", (long) lost);
+        console.print(recorder.count(EventType.OK) + " operations succeeded, " + recorder.count(EventType.FAIL)
                 + " were rejected, " + recorder.count(EventType.INFO)
                 + " have an unknown outcome. Longest unavailability of a key: " + recorder.longestUnavailableMs()
                 + " ms.");
-        console.say(
-                "Faults: " + nemesis.counts() + (nemesis.refused().isEmpty() ? "" : "; SKIPPED: " + nemesis.refused()));
-        console.say(lost + " of " + workload.acknowledgedOnce()
+        console.print(
+                "Faults: " + nemesis.counts() + (nemesis.skipped().isEmpty() ? "" : "; SKIPPED: " + nemesis.skipped()));
+        console.print(lost + " of " + workload.acknowledgedOnce()
                 + " keys that were written once and acknowledged are missing or cannot be read.");
         if (lost > 0) {
-            verdict.wrong(lost + " acknowledged keys are missing or cannot be read");
+            verdict.addFailure(lost + " acknowledged keys are missing or cannot be read");
         }
         Explanation explanation;
         try (InputStream in = Files.newInputStream(history)) {
             explanation =
                     new LinearizabilityChecker().check(HistoryReader.read(in)).explanation();
         }
-        verdict.figure("linearizable", explanation == null);
+        verdict.put("linearizable", explanation == null);
         if (explanation == null) {
-            console.say("The history is linearizable.");
+            console.print("The history is linearizable.");
         } else {
-            console.say(explanation.toString().stripTrailing());
-            verdict.wrong("the history is not linearizable");
+            console.print(explanation.toString().stripTrailing());
+            verdict.addFailure("the history is not linearizable");
         }
     }
 }

@@ -13,35 +13,35 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Lets one fault after the other happen, in rounds that hold each kind once in an order drawn from the seed, until the time is up. A fault
- * lasts a while, is put right, and the next one comes before or after every node has recovered. The seed fixes what happens and for how long;
- * what the processes make of it is theirs.
+ * Injects one fault at a time until the time is up. Each round has every kind once, in a seeded order. A fault lasts a
+ * while and is healed; the next may start before all nodes have recovered. The seed fixes the faults and their
+ * durations, but not the timing of the processes.
  */
 final class Nemesis {
     private static final int SHORTEST_MS = 1_000;
     private static final int LONGEST_MS = 5_000;
     private static final int RECOVER_PERCENT = 60;
-    private static final long MOST_PAUSE_MS = 2_000;
+    private static final long MAX_PAUSE_MS = 2_000;
 
     private final Deployment deployment;
     private final List<Fault> faults;
     private final Random random;
-    private final Consumer<String> say;
+    private final Consumer<String> log;
     private final Map<String, Long> counts = new TreeMap<>();
-    private final Map<String, String> refused = new TreeMap<>();
+    private final Map<String, String> skipped = new TreeMap<>();
 
-    Nemesis(Deployment deployment, List<Fault> faults, long seed, Consumer<String> say) {
+    Nemesis(Deployment deployment, List<Fault> faults, long seed, Consumer<String> log) {
         this.deployment = deployment;
         this.faults = faults;
         this.random = new Random(seed);
-        this.say = say;
+        this.log = log;
     }
 
     /**
-     * Goes on until then, and leaves every node running, every link good and every node ready.
+     * Injects faults until {@code untilNs}, then heals all links and waits for every node to be ready.
      *
      * @throws IOException if a node does not recover
-     * @throws Fault.Violation if the product did what it never may
+     * @throws Fault.Violation if a safety property was violated
      */
     void run(long untilNs) throws IOException, Fault.Violation {
         List<Fault> round = new ArrayList<>();
@@ -51,36 +51,36 @@ final class Nemesis {
                 Collections.shuffle(round, random);
             }
             Fault fault = round.remove(0);
-            String refusal = fault.refusal(deployment);
+            String refusal = fault.skipReason(deployment);
             if (refusal.isEmpty()) {
-                happen(fault, untilNs);
-            } else if (refused.putIfAbsent(fault.kind(), refusal) == null) {
-                say.accept("SKIPPED " + fault.kind() + ": " + refusal);
+                inject(fault, untilNs);
+            } else if (skipped.putIfAbsent(fault.kind(), refusal) == null) {
+                log.accept("SKIPPED " + fault.kind() + ": " + refusal);
             }
         }
         deployment.heal();
         deployment.awaitReady();
     }
 
-    /** How often each kind happened. */
+    /** Returns how often each kind was injected. */
     Map<String, Long> counts() {
         return counts;
     }
 
-    /** The kinds that cannot happen on this machine, and why. */
-    Map<String, String> refused() {
-        return refused;
+    /** Returns the kinds that this machine does not support, with the reason. */
+    Map<String, String> skipped() {
+        return skipped;
     }
 
-    private void happen(Fault fault, long untilNs) throws IOException, Fault.Violation {
-        String what = fault.begin(deployment, random);
+    private void inject(Fault fault, long untilNs) throws IOException, Fault.Violation {
+        String what = fault.inject(deployment, random);
         int lasts = SHORTEST_MS + random.nextInt(LONGEST_MS - SHORTEST_MS);
-        say.accept("  " + what + ", for " + lasts + " ms");
+        log.accept("  " + what + ", for " + lasts + " ms");
         counts.merge(fault.kind(), 1L, Long::sum);
         pause(lasts);
-        fault.end(deployment);
+        fault.heal(deployment);
         boolean recover = random.nextInt(100) < RECOVER_PERCENT;
-        long pause = (long) (MOST_PAUSE_MS * random.nextDouble());
+        long pause = (long) (MAX_PAUSE_MS * random.nextDouble());
         if (recover && System.nanoTime() - untilNs < 0) {
             deployment.awaitReady();
         }

@@ -10,7 +10,6 @@ import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
-import io.flotilla.example.kv.demo.RunDirectory;
 import io.flotilla.example.kv.store.KvStoreException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -33,6 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.agrona.IoUtil;
 import org.awaitility.Awaitility;
 
 /** Whole nodes n1, n2, ... in this process, and requests and commands for them. */
@@ -53,7 +53,7 @@ final class TestNodes implements AutoCloseable {
 
     TestNodes(Path directory) throws IOException {
         this.directory = directory;
-        this.ports = RunDirectory.freePorts(4 * MAX_NODES);
+        this.ports = FreePorts.find(4 * MAX_NODES);
     }
 
     Path dataDir(int node) {
@@ -141,7 +141,7 @@ final class TestNodes implements AutoCloseable {
 
     void wipe(int node) {
         stop(node);
-        RunDirectory.remove(dataDir(node));
+        IoUtil.delete(dataDir(node).toFile(), false);
     }
 
     /** Returns the status, a space and the body. */

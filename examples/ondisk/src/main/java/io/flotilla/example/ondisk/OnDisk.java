@@ -32,7 +32,7 @@ public final class OnDisk implements AutoCloseable {
 
     private static final List<Long> GROUPS = List.of(14_000L, 14_100L, 14_200L);
 
-    /** These never found a deployment: they join it later. */
+    /** These nodes are never initial members. They join a running cluster. */
     private static final Set<Integer> JOINING = Set.of(10_003, 10_004, 10_005);
 
     private static final int FIRST_NODE = 10_000;
@@ -47,7 +47,7 @@ public final class OnDisk implements AutoCloseable {
         this.http = http;
     }
 
-    /** Serves until the process is told to stop. */
+    /** Serves until SIGTERM or SIGINT. */
     public static void main(String[] arguments) {
         Program.serve(arguments, USAGE, all -> {
             Flags flags = Flags.parse(
@@ -66,19 +66,19 @@ public final class OnDisk implements AutoCloseable {
     }
 
     private static DiskNode.Settings settings(Flags flags) {
-        Map<Long, String> founders = new TreeMap<>();
+        Map<Long, String> initialMembers = new TreeMap<>();
         for (String peer : flags.text("peers").split(",", -1)) {
             int node = Flags.number("a node of -peers", peer.strip(), FIRST_NODE, LAST_NODE);
             if (!JOINING.contains(node)) {
-                founders.put((long) node, address(flags, node));
+                initialMembers.put((long) node, address(flags, node));
             }
         }
         int node = flags.number("node", FIRST_NODE, LAST_NODE);
-        boolean joins = founders.putIfAbsent((long) node, address(flags, node)) == null;
+        boolean joins = initialMembers.putIfAbsent((long) node, address(flags, node)) == null;
         return new DiskNode.Settings(
                 "ondisk",
                 node,
-                founders,
+                initialMembers,
                 GROUPS,
                 Path.of(flags.text("dir")),
                 Boolean.parseBoolean(flags.text("insecure")),
@@ -92,7 +92,7 @@ public final class OnDisk implements AutoCloseable {
     /**
      * Starts a node; blocks until every group has a leader.
      *
-     * @param port of HTTP; 0 for any free one
+     * @param port the HTTP port; 0 selects a free one
      */
     static OnDisk start(DiskNode.Settings settings, String ip, int port) throws IOException, InterruptedException {
         OnDiskRaft raft = OnDiskRaft.start(settings);
@@ -104,7 +104,6 @@ public final class OnDisk implements AutoCloseable {
         }
     }
 
-    /** The port that HTTP is served on. */
     int port() {
         return http.port();
     }
@@ -118,7 +117,8 @@ public final class OnDisk implements AutoCloseable {
     private static Map<String, HttpFront.Route> routes(OnDiskRaft raft) {
         return Map.of(
                 "GET /mraft/info", request -> info(raft.info(), raft.addresses()),
-                "GET /mraft/metrics", request -> new Gson().toJson(raft.metrics()), // a text, as mraft's clients expect
+                "GET /mraft/metrics",
+                        request -> new Gson().toJson(raft.metrics()), // a string, as mraft's clients expect
                 "GET /mraft/key", request -> get(raft, request),
                 "POST /mraft/key",
                         request -> {
@@ -157,7 +157,7 @@ public final class OnDisk implements AutoCloseable {
         return Flags.number("nodeID", request.text("nodeID"), FIRST_NODE, LAST_NODE);
     }
 
-    /** Under the names that mraft's clients know. */
+    /** Uses the field names that mraft's clients expect. */
     private static Map<String, Object> info(HostInfo host, Map<Long, String> addresses) {
         Map<String, Object> info = new LinkedHashMap<>();
         info.put("RaftAddress", host.address());

@@ -6,10 +6,9 @@ import java.io.IOException;
 import java.util.Random;
 
 /**
- * The file system of the last node is full, and later has space again. Half the time the node is restarted while it is full. It is
- * restarted in any case when there is space again, though it does not need that: the log store refuses what finds no space, and the
- * example's state machine keeps it in memory and writes it later. The restart takes that memory away, so that the node has to find in its
- * log what its state machine had no space for.
+ * Fills the last node's file system, and later frees it. Half the time, the node is restarted on the full disk. It is
+ * always restarted after the space is freed, although it does not need that: the restart discards the writes that its
+ * state machine held in memory, so it must recover them from its log.
  */
 final class DiskFull implements Fault {
     @Override
@@ -18,12 +17,12 @@ final class DiskFull implements Fault {
     }
 
     @Override
-    public String refusal(Deployment deployment) {
-        return deployment.disk().refusal();
+    public String skipReason(Deployment deployment) {
+        return deployment.disk().mountFailure();
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) throws IOException {
+    public String inject(Deployment deployment, Random random) throws IOException {
         int victim = deployment.size() - 1;
         deployment.disk().fill();
         boolean restarted = random.nextBoolean();
@@ -36,11 +35,11 @@ final class DiskFull implements Fault {
     }
 
     @Override
-    public void end(Deployment deployment) throws IOException {
+    public void heal(Deployment deployment) throws IOException {
         NodeProcess node = deployment.node(deployment.size() - 1);
         deployment.disk().free();
         node.kill();
-        node.awaitGone();
+        node.awaitExit();
         deployment.start(node);
     }
 }

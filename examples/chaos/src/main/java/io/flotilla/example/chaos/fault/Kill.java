@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** SIGKILL, to one node or, one time in four, to all at once; and a restart with the data that is there. */
+/** Kills one node with SIGKILL, or all nodes one time in four, and restarts them on their data. */
 final class Kill implements Fault {
     private static final int ALL_ONE_IN = 4;
 
@@ -19,7 +19,7 @@ final class Kill implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) {
+    public String inject(Deployment deployment, Random random) {
         victims.clear();
         boolean all = random.nextInt(ALL_ONE_IN) == 0;
         int one = random.nextInt(deployment.size());
@@ -33,7 +33,7 @@ final class Kill implements Fault {
     }
 
     @Override
-    public void end(Deployment deployment) throws IOException {
+    public void heal(Deployment deployment) throws IOException {
         for (NodeProcess victim : victims) {
             deployment.start(victim);
         }

@@ -6,45 +6,45 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** Links are cut, in one of five shapes. */
+/** A network partition in one of five shapes. */
 final class Partition implements Fault {
     private final Shape shape;
 
-    /** Which links are cut. Nodes come in an order that was drawn. */
+    /** Which links are cut. The nodes are in random order. */
     enum Shape {
-        /** One node is alone. */
+        /** One node is isolated. */
         ISOLATE {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
                 for (int i = 1; i < nodes.size(); i++) {
-                    deployment.part(nodes.get(0), nodes.get(i));
+                    deployment.partition(nodes.get(0), nodes.get(i));
                 }
             }
         },
-        /** Two parts, as equal as can be, that do not see each other. */
+        /** Two halves that cannot reach each other. */
         HALVES {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
                 for (int i = 0; i < nodes.size() / 2; i++) {
                     for (int j = nodes.size() / 2; j < nodes.size(); j++) {
-                        deployment.part(nodes.get(i), nodes.get(j));
+                        deployment.partition(nodes.get(i), nodes.get(j));
                     }
                 }
             }
         },
-        /** Two parts that only the last node sees both of. */
+        /** Two halves that are connected only through the last node. */
         BRIDGE {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
                 int last = nodes.size() - 1;
                 for (int i = 0; i < last / 2; i++) {
                     for (int j = last / 2; j < last; j++) {
-                        deployment.part(nodes.get(i), nodes.get(j));
+                        deployment.partition(nodes.get(i), nodes.get(j));
                     }
                 }
             }
         },
-        /** One node hears the others and is not heard. */
+        /** One node receives but cannot send. */
         ONE_WAY {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
@@ -53,7 +53,7 @@ final class Partition implements Fault {
                 }
             }
         },
-        /** Each hears only the one before it: a ring of one-way links. */
+        /** Each node receives only from its predecessor, in a ring. */
         RING {
             @Override
             void cut(Deployment deployment, List<Integer> nodes) {
@@ -80,7 +80,7 @@ final class Partition implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) {
+    public String inject(Deployment deployment, Random random) {
         List<Integer> nodes = new ArrayList<>();
         for (int i = 0; i < deployment.size(); i++) {
             nodes.add(i);
@@ -99,7 +99,7 @@ final class Partition implements Fault {
     }
 
     @Override
-    public void end(Deployment deployment) {
+    public void heal(Deployment deployment) {
         deployment.heal();
     }
 }

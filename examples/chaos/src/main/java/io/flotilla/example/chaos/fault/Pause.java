@@ -4,7 +4,7 @@ import io.flotilla.example.chaos.Deployment;
 import java.io.IOException;
 import java.util.Random;
 
-/** SIGSTOP, and later SIGCONT: a node that believes that no time has passed. */
+/** Freezes a node with SIGSTOP, and resumes it with SIGCONT. */
 final class Pause implements Fault {
     private int victim;
 
@@ -14,14 +14,14 @@ final class Pause implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) throws IOException {
+    public String inject(Deployment deployment, Random random) throws IOException {
         victim = random.nextInt(deployment.size());
         deployment.signal(victim, "STOP");
         return "SIGSTOP to " + deployment.node(victim).id();
     }
 
     @Override
-    public void end(Deployment deployment) throws IOException {
+    public void heal(Deployment deployment) throws IOException {
         deployment.signal(victim, "CONT");
     }
 }

@@ -5,7 +5,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** No node reaches one node, which still reaches all others. It lasts long enough for that node's probe to be judged. */
+/** Cuts all links to one node, which can still send. It lasts long enough to check that node's readiness probe. */
 final class Unreachable implements Fault {
     private static final long SHORTEST_SECONDS = 12;
 
@@ -17,7 +17,7 @@ final class Unreachable implements Fault {
     }
 
     @Override
-    public String begin(Deployment deployment, Random random) {
+    public String inject(Deployment deployment, Random random) {
         int victim = random.nextInt(deployment.size());
         for (int i = 0; i < deployment.size(); i++) {
             if (i != victim) {
@@ -29,7 +29,7 @@ final class Unreachable implements Fault {
     }
 
     @Override
-    public void end(Deployment deployment) {
+    public void heal(Deployment deployment) {
         while (System.nanoTime() - untilNs < 0 && !Thread.currentThread().isInterrupted()) {
             LockSupport.parkNanos(untilNs - System.nanoTime());
         }

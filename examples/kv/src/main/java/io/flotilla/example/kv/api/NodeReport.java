@@ -2,12 +2,14 @@ package io.flotilla.example.kv.api;
 
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a node reports about itself.
  *
+ * @param version its release; null from release 0.3, which does not report one
  * @param address the Raft address that it advertises; empty if it has none
- * @param configVersion of the configuration that it knows; 0 for none
+ * @param configVersion the version of its cached configuration; 0 for none
  * @param thrift its Thrift address; empty if it has none
  * @param notReady why it is not ready; empty if it is
  * @param diskBytes the size of its state, log store and snapshots
@@ -15,6 +17,7 @@ import java.util.Map;
  * @param counters totals since its start: writes, reads, and per latency stage STAGE_count and STAGE_seconds
  */
 public record NodeReport(
+        @Nullable String version,
         String address,
         String zone,
         long configVersion,

@@ -13,8 +13,7 @@ public enum Role {
         return compareTo(other) >= 0;
     }
 
-    /** Returns the name in lower case. */
-    public String word() {
+    public String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

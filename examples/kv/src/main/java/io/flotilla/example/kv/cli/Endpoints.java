@@ -71,7 +71,7 @@ final class Endpoints {
     @Nullable
     Path key;
 
-    /** Of one request. */
+    /** The timeout of one request. */
     Duration timeout = Duration.ofSeconds(40);
 
     private @Nullable NodeHttpClient http;
@@ -132,7 +132,7 @@ final class Endpoints {
         for (int i = 0; i < attempts; i++, current++, chosen = false) {
             String address = addresses.get(current % addresses.size());
             try {
-                if (i > 0 && !repeatable && watch.isSilent(address)) {
+                if (i > 0 && !repeatable && watch.isUnresponsive(address)) {
                     failures.add("no answer from " + address);
                     continue;
                 }

@@ -4,6 +4,7 @@ import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.NodeReport;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -23,7 +24,8 @@ final class StatusCommand extends ClusterAction {
             return listGroups();
         }
         ClusterStatus status = cluster.result("GET", "/raft/status", ClusterStatus.class);
-        Table nodes = new Table("NODE", "ADDRESS", "ZONE", "STATE", "REPLICAS", "LEADERS", "DISK", "RECLAIMABLE");
+        Table nodes =
+                new Table("NODE", "ADDRESS", "ZONE", "STATE", "REPLICAS", "LEADERS", "DISK", "RECLAIMABLE", "VERSION");
         for (ClusterStatus.Node node : status.nodes()) {
             NodeReport report = node.report();
             nodes.row(
@@ -34,7 +36,8 @@ final class StatusCommand extends ClusterAction {
                     node.replicas(),
                     node.leaders(),
                     report == null ? "-" : size(report.diskBytes()),
-                    report == null ? "-" : size(report.reclaimableBytes()));
+                    report == null ? "-" : size(report.reclaimableBytes()),
+                    version(status, node));
         }
         StringBuilder text = new StringBuilder("Cluster " + status.deployment() + ": " + status.groups()
                 + " groups, each on " + (status.replicas() == 0 ? "every node" : status.replicas() + " nodes") + "; "
@@ -47,6 +50,19 @@ final class StatusCommand extends ClusterAction {
         return status.problems().stream().anyMatch(problem -> problem.severity().equals("error"))
                 ? CommandFailure.FAILED
                 : 0;
+    }
+
+    /** A node of release 0.3 reports no version, and also drops the versions from the reports that it passes on. */
+    static String version(ClusterStatus status, ClusterStatus.Node node) {
+        NodeReport report = node.report();
+        if (report == null) {
+            return "-";
+        }
+        boolean isComplete = node.id().equals(status.node())
+                || status.nodes().stream()
+                        .map(ClusterStatus.Node::report)
+                        .anyMatch(each -> each != null && each.version() != null);
+        return Objects.requireNonNullElse(report.version(), isComplete ? "<0.4" : "unknown");
     }
 
     private int listGroups() throws IOException {

@@ -7,6 +7,7 @@ import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.NodeReport;
+import io.flotilla.example.kv.api.Release;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.store.KvStore;
@@ -75,7 +76,7 @@ public final class LocalNode {
     }
 
     /** Publishes the Thrift port. Clients reach it under the host name of the Raft address. */
-    public void servesThrift(int port) {
+    public void setThriftPort(int port) {
         thriftAddress = new HostPort((config.address().isWildcard() ? config.listen() : config.address()).host(), port)
                 .toString();
     }
@@ -95,6 +96,7 @@ public final class LocalNode {
         PlacementConfig known = host.placement().cached();
         long diskBytes = state.fileBytes() + log.fileBytes() + snapshotBytes();
         return new NodeReport(
+                Release.VERSION,
                 config.advertised(),
                 config.cluster().zone(),
                 known == null ? 0 : known.version(),
@@ -122,7 +124,7 @@ public final class LocalNode {
         }
     }
 
-    /** Returns what an operator should change on this node. */
+    /** Returns this node's warnings, each with its remedy. */
     public List<ClusterStatus.Problem> warnings() {
         List<ClusterStatus.Problem> warnings = new ArrayList<>();
         BiConsumer<String, String> warn = (message, remedy) ->

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Proposes commands through one session per group, so that they are retried across a leader change and applied once.
- * A group has sessions only when all its members run this release. That also guards {@link KvBatch}, which earlier
- * releases cannot apply. Thread safe.
+ * Proposes commands through one session per group, so that they are retried across a leader change and applied once. A
+ * group has sessions only when all its members run release 0.3 or later. That also guards {@link KvBatch}, which
+ * earlier releases cannot apply. Thread safe.
  */
 public final class SessionWriter {
     /** How long plain writes go without a session after a group has refused one. */
@@ -40,14 +40,14 @@ public final class SessionWriter {
         long startNs = System.nanoTime();
         return session(group, startNs, REFUSAL_NS)
                 .thenCompose(session -> session.isPresent()
-                        ? propose(group, session.get(), payload, left(startNs))
-                        : host.propose(group, payload, left(startNs)));
+                        ? propose(group, session.get(), payload, remaining(startNs))
+                        : host.propose(group, payload, remaining(startNs)));
     }
 
     /** Proposes a batch. Fails with {@link FlotillaException.Unsupported} while a member runs an older release. */
     public CompletableFuture<ProposalResult> proposeBatch(long group, KvBatch batch) {
         long startNs = System.nanoTime();
-        return session(group).thenCompose(session -> propose(group, session, batch.encode(), left(startNs)));
+        return session(group).thenCompose(session -> propose(group, session, batch.encode(), remaining(startNs)));
     }
 
     /** Returns the group's session. A failure has the outcome NOT_APPLIED, because no command was proposed. */
@@ -55,18 +55,18 @@ public final class SessionWriter {
         return session(group, System.nanoTime(), 0)
                 .thenApply(session -> session.orElseThrow(
                         () -> new FlotillaException.Unsupported("this request needs every node of group " + group
-                                + " to run this release; finish the upgrade")));
+                                + " to run release 0.3 or later; finish the upgrade")));
     }
 
     /** Completes empty if a member runs an older release. */
     private CompletableFuture<Optional<Session>> session(long group, long startNs, long refusalNs) {
-        Opening opening = opening(group, refusalNs, left(startNs));
+        Opening opening = opening(group, refusalNs, remaining(startNs));
         return opening.session.thenApply(Optional::of).exceptionallyCompose(thrown -> {
             Throwable cause = Failure.unwrap(thrown);
             if (cause instanceof FlotillaException.Unsupported) {
                 return CompletableFuture.completedFuture(Optional.empty());
             }
-            // An attempt that an earlier request began also ends earlier.
+            // A shared attempt has the deadline of the earlier request that started it, so this request retries.
             return opening.sinceNs - startNs < 0
                     ? session(group, startNs, 0)
                     : CompletableFuture.failedFuture(new FlotillaException.Unavailable(
@@ -113,7 +113,7 @@ public final class SessionWriter {
                 });
     }
 
-    private Duration left(long startNs) {
+    private Duration remaining(long startNs) {
         return timeout.minusNanos(System.nanoTime() - startNs);
     }
 }

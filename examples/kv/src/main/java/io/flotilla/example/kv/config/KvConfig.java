@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param listen Raft listen address
  * @param deployment cluster name, the same on every node
  * @param members Raft address of each host; identical on all initial members, whose replica ids follow the name order
- * @param isFounder true for an initial member, false for a host that joins
+ * @param isInitialMember true for an initial member, false for a host that joins
  * @param join the first of the seeds to join through; null if none is given
  * @param hasJoined true if a cluster accepted this host at an earlier start, so no join request is sent
  * @param groups number of Raft groups, fixed at bootstrap
@@ -32,7 +32,7 @@ public record KvConfig(
         HostPort listen,
         String deployment,
         SortedMap<String, HostPort> members,
-        boolean isFounder,
+        boolean isInitialMember,
         @Nullable HostPort join,
         boolean hasJoined,
         int groups,
@@ -45,26 +45,26 @@ public record KvConfig(
         boolean insecure,
         ClusterSettings cluster,
         ClientSettings clients) {
-    /** In place of a port: nothing is served. */
+    /** The port number that disables a server. */
     public static final int NO_PORT = -1;
 
-    /** Name of a deployment that is learnt from the member that is asked to join. */
+    /** The cluster name is not set, and is fetched from the {@code --join} target. */
     public static final String ANY_DEPLOYMENT = "";
 
-    /** Number of groups that is learnt in the same way. */
+    /** The number of groups is not set, and is fetched from the {@code --join} target. */
     public static final int ANY_GROUPS = 0;
 
-    /** PEM files: the authority, this host's certificate, its key. */
+    /** PEM files: the CA certificate, and this host's certificate and key. */
     public record Tls(Path ca, Path certificate, Path key) {}
 
-    /** True while the node knows of its deployment only whom to ask. */
-    public boolean isStranger() {
-        return join != null && !isFounder && members.size() == 1;
+    /** Whether this node joins a cluster and has not fetched its name, members and group count yet. */
+    public boolean needsClusterInfo() {
+        return join != null && !isInitialMember && members.size() == 1;
     }
 
-    /** The same with what a member has told. */
-    public KvConfig introduced(String name, SortedMap<String, HostPort> hosts, int groupCount) {
-        return with(name, hosts, groupCount, isFounder);
+    /** Returns these settings with the name, members and group count of the cluster to join. */
+    public KvConfig withClusterInfo(String name, SortedMap<String, HostPort> hosts, int groupCount) {
+        return with(name, hosts, groupCount, isInitialMember);
     }
 
     /** Returns these settings for an initial member. */
@@ -104,7 +104,9 @@ public record KvConfig(
         return dataDir.resolve("kv");
     }
 
-    /** What this node's store belongs to: it is recorded there, and another node or another number of groups is refused. */
+    /**
+     * Returns the identity that the store records. A store refuses to open for another cluster, node or group count.
+     */
     public String identity() {
         return "deployment=" + deployment + " host=" + hostId + " groups=" + groups;
     }

@@ -5,9 +5,9 @@ import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.SeedInfo;
 import io.flotilla.example.kv.security.PortSecurity;
-import io.flotilla.example.kv.server.Conversation;
+import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.Listener;
-import io.flotilla.example.kv.server.SenderWatch;
+import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelPipeline;
@@ -37,7 +37,7 @@ public final class HttpServer implements AutoCloseable {
         this.limits = limits;
         this.security = security;
         try {
-            this.listener = loops.listen("HTTP", address, limits.connections(), this::greet);
+            this.listener = loops.listen("HTTP", address, limits.connections(), this::initialize);
         } catch (IOException e) {
             security.close();
             throw e;
@@ -60,8 +60,8 @@ public final class HttpServer implements AutoCloseable {
             InetSocketAddress address, PortSecurity security, Supplier<SeedInfo> seed, Supplier<String> reason)
             throws IOException {
         List<Route> routes = List.of(
-                Route.immediate("/healthz", Role.NONE, () -> Answer.DONE),
-                Route.immediate("/raft/seed", Role.READ, () -> Answer.ok(seed.get())));
+                Route.immediate("/healthz", Role.NONE, () -> Response.DONE),
+                Route.immediate("/raft/seed", Role.READ, () -> Response.ok(seed.get())));
         Route.Handler others = request -> {
             throw new BadRequestException(503, "this node has no cluster yet; " + reason.get());
         };
@@ -70,11 +70,11 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * Listens. Blocks until the address is bound.
+     * Listens on new event loops. Blocks until the address is bound.
      *
-     * @param address where; port 0 for any
-     * @param threads event loops, at least 1
-     * @throws IOException if the address cannot be bound; the message names it
+     * @param address port 0 selects a free port
+     * @param threads number of event loops, at least 1
+     * @throws IOException if the address cannot be bound
      */
     public static HttpServer start(InetSocketAddress address, int threads, HttpLimits limits, KvService service)
             throws IOException {
@@ -82,9 +82,9 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * The same on event loops that outlive the server. Nothing here blocks them.
+     * Listens on shared event loops, which outlive the server.
      *
-     * @param server has its loops and its kind of channel, and nothing else
+     * @param server a bootstrap with only its event loops and channel type set
      */
     public static HttpServer start(
             InetSocketAddress address, ServerBootstrap server, HttpLimits limits, KvService service)
@@ -92,31 +92,31 @@ public final class HttpServer implements AutoCloseable {
         return start(address, Listener.shared(() -> server), limits, PortSecurity.NONE, service);
     }
 
-    /** The port that is really listened on. */
+    /** Returns the bound port. */
     public int port() {
         return listener.port();
     }
 
-    /** Stops listening and closes every connection. Blocks, bounded in time. */
+    /** Stops listening and closes every connection. Blocks for a bounded time. */
     @Override
     public void close() {
         listener.close();
         security.close();
     }
 
-    private void greet(ChannelPipeline pipeline, boolean oneTooMany) {
+    private void initialize(ChannelPipeline pipeline, boolean overLimit) {
         HttpRequestDecoder decoder = new HttpRequestDecoder(new HttpDecoderConfig()
                 .setMaxInitialLineLength(limits.lineBytes())
                 .setMaxHeaderSize(limits.headerBytes())
                 .setMaxChunkSize(CHUNK_BYTES));
-        SenderWatch watch = new SenderWatch(limits.patience());
+        TimeoutHandler watch = new TimeoutHandler(limits.timeouts());
         security.install(pipeline);
         pipeline.addLast(watch, decoder);
-        if (oneTooMany) {
+        if (overLimit) {
             String message = "all " + limits.connections() + " connections are in use";
-            Answer answer = Answer.error(503, message, Outcome.NOT_APPLIED);
-            pipeline.addLast(
-                    Conversation.farewell(watch, AnswerCodec.encode(answer, AnswerCodec.Connection.ENDS, false)));
+            Response response = Response.error(503, message, Outcome.NOT_APPLIED);
+            pipeline.addLast(ClientConnection.rejecting(
+                    watch, ResponseCodec.encode(response, ResponseCodec.Connection.CLOSE, false)));
         } else {
             pipeline.addLast(new FlowControlHandler(), new HttpConnection(router, limits, memory, watch));
         }

@@ -16,10 +16,10 @@ import java.util.function.BooleanSupplier;
  * separates a fault of this node's network, which another node can avoid, from a node that is down for all. Thread safe.
  */
 final class HiddenLeaders {
-    /** Answer: one byte, 1 if the node leads a group that holds keys. */
+    /** Response: one byte, 1 if the node leads a group that holds keys. */
     private static final String LEADS = "kv.leads";
 
-    /** Request: a node's id. Answer: that node's answer to {@link #LEADS}. */
+    /** Request: a node's id. Response: that node's response to {@link #LEADS}. */
     private static final String RELAY = "kv.leads.relay";
 
     private static final Duration LEADS_TIMEOUT = Duration.ofMillis(1_500);
@@ -29,7 +29,7 @@ final class HiddenLeaders {
     private final HostCalls calls;
     private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
-    /** For each silent node, the value of {@link #relayOf}. */
+    /** For each unresponsive node, the value of {@link #relayOf}. */
     private final Map<String, String> relays = new ConcurrentHashMap<>();
 
     /** Only the polling thread uses it. */
@@ -44,25 +44,28 @@ final class HiddenLeaders {
         calls.register(RELAY, node -> calls.call(new String(node, UTF_8), LEADS, new byte[0], LEADS_TIMEOUT));
     }
 
-    /** Asks each silent node through a few of the answering ones, and forgets all other nodes. Does not block. */
-    void poll(List<String> silent, List<String> answering) {
-        relays.keySet().retainAll(silent);
+    /**
+     * Queries each unresponsive node through a few responsive ones, and drops the results for all other nodes. Does
+     * not block.
+     */
+    void poll(List<String> unresponsive, List<String> responsive) {
+        relays.keySet().retainAll(unresponsive);
         round++;
-        for (String node : silent) {
+        for (String node : unresponsive) {
             if (inFlight.add(node)) {
-                ask(node, answering);
+                queryThroughRelays(node, responsive);
             }
         }
     }
 
     /** Starts with the relay that worked last, so that the result is stable; the others take turns. */
-    private void ask(String node, List<String> answering) {
-        int last = answering.indexOf(relayOf(node));
+    private void queryThroughRelays(String node, List<String> responsive) {
+        int last = responsive.indexOf(relayOf(node));
         int first = last >= 0 ? last : round;
         CompletableFuture<String> found = new CompletableFuture<>();
-        CompletableFuture<?>[] answers = new CompletableFuture<?>[Math.min(MAX_RELAYS, answering.size())];
+        CompletableFuture<?>[] answers = new CompletableFuture<?>[Math.min(MAX_RELAYS, responsive.size())];
         for (int i = 0; i < answers.length; i++) {
-            String relay = answering.get(Math.floorMod(first + i, answering.size()));
+            String relay = responsive.get(Math.floorMod(first + i, responsive.size()));
             answers[i] = calls.call(relay, RELAY, node.getBytes(UTF_8), RELAY_TIMEOUT)
                     .thenAccept(answer -> found.complete(answer[0] == 1 ? relay : ""));
         }

@@ -143,16 +143,16 @@ public final class HostKvService implements KvService {
         return parts.members.join(address, hostId, store).thenCompose(this::withObstacle);
     }
 
-    /** Adds to an unfinished change what only other nodes know, such as a full disk. */
+    /** Adds any obstacle that other nodes report, such as a full disk, to the result of an unfinished change. */
     private CompletableFuture<MemberChange> withObstacle(MemberChange change) {
-        if (change.state() != MemberChange.State.UNDER_WAY) {
+        if (change.state() != MemberChange.State.IN_PROGRESS) {
             return CompletableFuture.completedFuture(change);
         }
         return host.placement().observe(OBSERVE_TIMEOUT).handle((view, failure) -> {
             String obstacle = view == null ? "" : MoveProgress.obstacle(view);
             return obstacle.isEmpty()
                     ? change
-                    : MemberChange.underWay(change.words(), change.detail() + ". " + obstacle);
+                    : MemberChange.inProgress(change.message(), change.detail() + ". " + obstacle);
         });
     }
 

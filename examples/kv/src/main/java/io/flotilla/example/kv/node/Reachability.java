@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
  * so only a round trip shows that its requests would time out. Pings wake no idle group. Thread safe.
  */
 final class Reachability {
-    /** A request without content. An earlier release answers that it lacks the service, which is a round trip too. */
+    /** An empty request. A release without this call responds with an error, which also proves a round trip. */
     static final String PING = "kv.ping";
 
     /** Long, because an overloaded node answers late. Each poll sends a ping, so its answers still arrive steadily. */
@@ -23,16 +23,19 @@ final class Reachability {
 
     private static final long FAILING_NS = 2_000_000_000L;
 
-    /** A node that answered promptly is unreachable after this much silence, which is longer than an election takes. */
-    private static final long SILENCE_NS = 4_000_000_000L;
+    /**
+     * A node that was responding promptly is unreachable after this long without a response. That is longer than an
+     * election takes.
+     */
+    private static final long UNREACHABLE_NS = 4_000_000_000L;
 
     /**
      * Pings queue behind writes, so under overload a round trip can grow by seconds from one ping to the next. The allowed
-     * silence therefore grows by this multiple of the slowest recent round trip, up to {@link #MAX_SILENCE_NS}.
+     * wait therefore grows by this multiple of the slowest recent round trip, up to {@link #MAX_UNREACHABLE_NS}.
      */
     private static final int ROUND_TRIPS = 4;
 
-    private static final long MAX_SILENCE_NS = 15_000_000_000L;
+    private static final long MAX_UNREACHABLE_NS = 15_000_000_000L;
 
     /** A slow round trip counts until a ping is answered this much later. */
     private static final long RECENT_NS = 10_000_000_000L;
@@ -56,7 +59,7 @@ final class Reachability {
         this.clockNs = clockNs;
     }
 
-    /** Pings the nodes, and forgets all others. Does not block. */
+    /** Pings the nodes, and drops the state of all others. Does not block. */
     void poll(Set<String> nodes) {
         waitingSinceNs.keySet().retainAll(nodes);
         slowest.keySet().retainAll(nodes);
@@ -75,16 +78,16 @@ final class Reachability {
 
     /** Whether the node may be about to become unreachable. */
     boolean isFailing(String node) {
-        return isSilentFor(node, FAILING_NS);
+        return isUnresponsiveFor(node, FAILING_NS);
     }
 
     boolean isUnreachable(String node) {
         RoundTrip recent = slowest.get(node);
         long extraNs = recent == null ? 0 : ROUND_TRIPS * recent.durationNs;
-        return isSilentFor(node, Math.min(MAX_SILENCE_NS, SILENCE_NS + extraNs));
+        return isUnresponsiveFor(node, Math.min(MAX_UNREACHABLE_NS, UNREACHABLE_NS + extraNs));
     }
 
-    private boolean isSilentFor(String node, long ns) {
+    private boolean isUnresponsiveFor(String node, long ns) {
         Long sinceNs = waitingSinceNs.get(node);
         return sinceNs != null && clockNs.getAsLong() - sinceNs >= ns;
     }

@@ -9,7 +9,10 @@ import org.lmdbjava.Cursor;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.Txn;
 
-/** A group's state at one moment: an LMDB read transaction. Saved at most once, by one thread; closed by saving, or by {@link KvStore#release}. */
+/**
+ * A point-in-time state of a group, held as an LMDB read transaction. One thread writes it, at most once. Writing it
+ * or {@link KvStore#release} closes it.
+ */
 public final class KvSnapshot {
     private static final int BUFFER_BYTES = 64 * 1024;
 
@@ -26,7 +29,7 @@ public final class KvSnapshot {
         this.record = record;
     }
 
-    /** Streams the state as {@link SnapshotFormat} says, and closes the snapshot. */
+    /** Streams the state in {@link SnapshotFormat}, and closes the snapshot. */
     synchronized void save(KvEnvironment environment, OutputStream out, StopSignal stop) throws Exception {
         if (closed) {
             throw new IllegalStateException("the snapshot was already saved or closed");
@@ -37,7 +40,7 @@ public final class KvSnapshot {
             MutableDirectBuffer first = KvEnvironment.buffer(DataKey.KEY_OFFSET);
             DataKey.encodePrefix(first, groupId, record.generation());
             boolean found = cursor.get(first, GetOp.MDB_SET_RANGE);
-            while (found && isMine(cursor.key())) {
+            while (found && belongsToSnapshot(cursor.key())) {
                 stop.throwIfStopped();
                 KvValue value = StoredValue.decode(cursor.key(), cursor.val());
                 byte[] bytes = value.value();
@@ -61,7 +64,7 @@ public final class KvSnapshot {
         }
     }
 
-    private boolean isMine(DirectBuffer key) {
+    private boolean belongsToSnapshot(DirectBuffer key) {
         return DataKey.groupOf(key) == groupId && DataKey.generationOf(key) == record.generation();
     }
 }

@@ -13,12 +13,12 @@ import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
 
 /**
- * Replaces a group's state by a snapshot, in transactions of bounded size: the new state grows under a generation of its own, one last
- * transaction makes it the group's, and only then is the former one removed. A crash at any point leaves one whole state, and leftovers
- * that the next start removes.
+ * Installs a snapshot as a group's state, in transactions of bounded size. The new state is written under a new
+ * generation, a final transaction switches the group to it, and then the old generation is deleted. A crash at any
+ * point leaves one complete state; the next start deletes the leftovers.
  */
 final class SnapshotRecovery {
-    /** A transaction is committed when it holds this many bytes: it bounds memory. */
+    /** Bounds the memory of one transaction. */
     private static final long TRANSACTION_BYTES = 4L << 20;
 
     private static final int REMOVED_PER_TRANSACTION = 4096;
@@ -26,17 +26,20 @@ final class SnapshotRecovery {
 
     private final KvEnvironment environment;
     private final long groupId;
-    private final GroupRecord former;
+    private final GroupRecord previous;
 
-    SnapshotRecovery(KvEnvironment environment, long groupId, GroupRecord former) {
+    SnapshotRecovery(KvEnvironment environment, long groupId, GroupRecord previous) {
         this.environment = environment;
         this.groupId = groupId;
-        this.former = former;
+        this.previous = previous;
     }
 
-    /** Reads the whole stream and switches to it. After an exception the former state is still the group's. @return the new record */
+    /**
+     * Reads the whole stream, switches to it and returns the new record. After an exception, the old state remains
+     * current.
+     */
     GroupRecord run(InputStream in, StopSignal stop) throws Exception {
-        int generation = former.generation() + 1;
+        int generation = previous.generation() + 1;
         removeGeneration(environment, groupId, generation);
         try {
             SnapshotFormat.Reader reader = new SnapshotFormat.Reader(new BufferedInputStream(in, INPUT_BUFFER_BYTES));
@@ -51,9 +54,9 @@ final class SnapshotRecovery {
         }
     }
 
-    /** Switches to a state in which nothing was ever applied. @return the new record */
+    /** Switches to an empty state, and returns the new record. */
     GroupRecord empty() {
-        return switchTo(new GroupRecord(former.generation() + 1, 0));
+        return switchTo(new GroupRecord(previous.generation() + 1, 0));
     }
 
     private GroupRecord switchTo(GroupRecord next) {
@@ -73,11 +76,11 @@ final class SnapshotRecovery {
     }
 
     /** Removes the state that was replaced. */
-    void removeFormer() {
-        removeGeneration(environment, groupId, former.generation());
+    void removePrevious() {
+        removeGeneration(environment, groupId, previous.generation());
     }
 
-    /** Removes what a crash in the middle of a recovery left behind. */
+    /** Deletes the generations that an interrupted recovery left behind. */
     static void removeLeftovers(KvEnvironment environment, Map<Long, GroupRecord> groups) {
         MutableDirectBuffer from = KvEnvironment.buffer(DataKey.KEY_OFFSET);
         int prefixLength = DataKey.encodePrefix(from, 0, 0);
@@ -99,7 +102,7 @@ final class SnapshotRecovery {
         }
     }
 
-    /** Copies one transaction's worth. @return false after the last */
+    /** Copies items in one transaction. Returns false at the end of the stream. */
     private boolean copySome(SnapshotFormat.Reader reader, int generation, StopSignal stop) throws Exception {
         MutableDirectBuffer key = KvEnvironment.buffer(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES);
         long copiedBytes = 0;

@@ -1,0 +1,205 @@
+package io.flotilla.example.kv.demo;
+
+import io.flotilla.example.kv.KvNode;
+import java.io.File;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node in its own JVM, which can be killed and restarted with the same arguments. Any thread may call it, one at a
+ * time.
+ */
+public final class NodeProcess {
+    private static final long STOP_SECONDS = 15;
+    private static final long POLL_NS = 50_000_000;
+
+    /**
+     * A demo node runs for about a minute, too short to repay the optimizing compiler: C1 alone gives 1.4 times the
+     * write rate. Long-running nodes do better without that flag.
+     */
+    private static final List<String> JVM_FLAGS =
+            List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData");
+
+    private final String id;
+    private final int httpPort;
+    private final int raftPort;
+    private final Path dataDir;
+    private final List<String> command;
+    private final Path temporary;
+    private volatile @Nullable Process process;
+    private boolean ended;
+
+    /**
+     * Describes an initial member, without starting it.
+     *
+     * @param directory the parent of its data directory, which is named by its id
+     * @param members comma-separated {@code id=host:port} of every host, as this node reaches it
+     */
+    public NodeProcess(String id, int httpPort, int raftPort, Path directory, String members, int groups) {
+        this(id, httpPort, raftPort, directory);
+        with("--deployment=demo", "--members=" + members, "--groups=" + groups);
+    }
+
+    private NodeProcess(String id, int httpPort, int raftPort, Path directory) {
+        this.id = id;
+        this.httpPort = httpPort;
+        this.raftPort = raftPort;
+        this.dataDir = directory.resolve(id);
+        this.command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        // Pass on this JVM's module access flags, which Flotilla needs.
+        for (String flag : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
+            if (flag.startsWith("--add-opens")
+                    || flag.startsWith("--enable-native-access")
+                    || flag.startsWith("-Dsun.misc.unsafe.")) {
+                command.add(flag);
+            }
+        }
+        command.addAll(JVM_FLAGS);
+        // Native libraries that a SIGKILL leaves unpacked are then deleted with the directory.
+        temporary = directory.resolve("tmp");
+        command.addAll(List.of("-Djava.io.tmpdir=" + temporary, "-cp", System.getProperty("java.class.path")));
+        command.addAll(
+                List.of(KvNode.class.getName(), "--host.id=" + id, "--data.dir=" + dataDir, "--http.port=" + httpPort));
+    }
+
+    /**
+     * Describes a joining node, without starting it.
+     *
+     * @param memberHttpPort a member's HTTP port on the loopback address
+     */
+    static NodeProcess joining(String id, int httpPort, int raftPort, Path directory, int memberHttpPort) {
+        return new NodeProcess(id, httpPort, raftPort, directory)
+                .with("--host.address=127.0.0.1:" + raftPort, "--join=127.0.0.1:" + memberHttpPort);
+    }
+
+    /** Describes a node that finds its cluster through seeds, given as HTTP addresses, without starting it. */
+    public static NodeProcess seeded(String id, int httpPort, int raftPort, Path directory, List<String> seeds) {
+        return new NodeProcess(id, httpPort, raftPort, directory)
+                .with(
+                        "--host.address=127.0.0.1:" + raftPort,
+                        "--join=" + String.join(",", seeds),
+                        "--bootstrap.expect=" + seeds.size());
+    }
+
+    /** Adds flags, such as {@code --thrift.port=7004}. */
+    public NodeProcess with(String... settings) {
+        command.addAll(List.of(settings));
+        return this;
+    }
+
+    /** Stops the node from advertising an address, so that each peer uses its own {@code members} setting. */
+    public NodeProcess unadvertised() {
+        return with("--host.address=0.0.0.0:" + raftPort, "--host.listen=127.0.0.1:" + raftPort);
+    }
+
+    public String id() {
+        return id;
+    }
+
+    public int httpPort() {
+        return httpPort;
+    }
+
+    public int raftPort() {
+        return raftPort;
+    }
+
+    public Path dataDir() {
+        return dataDir;
+    }
+
+    /** Returns the command line that starts this node. */
+    public List<String> command() {
+        return command;
+    }
+
+    /** Returns the process id; -1 if it was never started. */
+    public long pid() {
+        Process running = process;
+        return running == null ? -1 : running.pid();
+    }
+
+    public boolean isAlive() {
+        Process running = process;
+        return running != null && running.isAlive();
+    }
+
+    /**
+     * Starts the process. Its output is appended to {@code node.log} in its data directory.
+     *
+     * @throws IOException if it cannot be started, or after {@link #end}
+     */
+    public synchronized void start() throws IOException {
+        if (ended) {
+            throw new IOException("node " + id + " cannot be started after shutdown");
+        }
+        Files.createDirectories(dataDir);
+        Files.createDirectories(temporary);
+        File log = dataDir.resolve("node.log").toFile();
+        process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log))
+                .start();
+    }
+
+    /** Sends SIGKILL. */
+    public void kill() {
+        Process running = process;
+        if (running != null) {
+            running.destroyForcibly();
+        }
+    }
+
+    /** Kills the process and waits for its exit. Later calls of {@link #start} fail, in any thread. */
+    public synchronized void end() {
+        ended = true;
+        kill();
+        awaitExit();
+    }
+
+    /** Waits for a killed process to exit. */
+    public void awaitExit() {
+        Process running = process;
+        try {
+            if (running != null && !running.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+                System.err.println("process " + running.pid() + " of node " + id + " did not exit");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Waits until {@code /readyz} succeeds.
+     *
+     * @throws IOException if the process exits, or on timeout
+     */
+    public void awaitReady(long timeoutSeconds) throws IOException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
+        String last = "nothing";
+        while (System.nanoTime() - deadline < 0) {
+            if (!isAlive()) {
+                throw new IOException("node " + id + " exited unexpectedly; see " + dataDir.resolve("node.log"));
+            }
+            try (NodeClient client = new NodeClient(httpPort)) {
+                NodeClient.Reply reply = client.get("/readyz", true);
+                if (reply.status() == 200) {
+                    return;
+                }
+                last = reply.text();
+            } catch (IOException e) {
+                last = String.valueOf(e.getMessage());
+            }
+            LockSupport.parkNanos(POLL_NS);
+        }
+        throw new IOException("node " + id + " is not ready after " + timeoutSeconds + " s: " + last);
+    }
+}

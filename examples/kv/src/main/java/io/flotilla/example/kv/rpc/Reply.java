@@ -1,0 +1,70 @@
+package io.flotilla.example.kv.rpc;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import org.apache.thrift.TApplicationException;
+import org.apache.thrift.TException;
+import org.apache.thrift.TSerializable;
+import org.apache.thrift.protocol.TBinaryProtocol;
+import org.apache.thrift.protocol.TMessage;
+import org.apache.thrift.protocol.TMessageType;
+import org.apache.thrift.transport.TMemoryBuffer;
+
+/**
+ * The reply to a Thrift call.
+ *
+ * @param head identifies the call
+ * @param body a result or a {@link TApplicationException}
+ * @param bodyBytes estimated size of the body
+ * @param last whether to close the connection afterwards, because the start of the next call is unknown
+ */
+record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last) {
+    private static final int LENGTH_BYTES = 4;
+    private static final int HEAD_BYTES = 128;
+
+    static Reply result(TMessage call, TSerializable result, int bytes) {
+        return new Reply(new TMessage(call.name, TMessageType.REPLY, call.seqid), result, bytes, false);
+    }
+
+    /** An error for a call that was not started. */
+    static Reply refusal(TMessage call, int type, String message) {
+        return error(call, type, message, false);
+    }
+
+    /** An error for input that is not a call. It closes the connection. */
+    static Reply last(int type, String message) {
+        return error(new TMessage(), type, message, true);
+    }
+
+    private static Reply error(TMessage call, int type, String message, boolean last) {
+        TMessage head = new TMessage(call.name, TMessageType.EXCEPTION, call.seqid);
+        return new Reply(head, new TApplicationException(type, message), message.length(), last);
+    }
+
+    /** Encodes the reply as a frame. */
+    ByteBuf frame() {
+        TMemoryBuffer out = encode(new byte[LENGTH_BYTES]);
+        int length = out.length();
+        return Unpooled.wrappedBuffer(out.getArray(), 0, length).setInt(0, length - LENGTH_BYTES);
+    }
+
+    /** Encodes the reply without a frame, for a client that uses the unframed transport. */
+    ByteBuf unframed() {
+        TMemoryBuffer out = encode(new byte[0]);
+        return Unpooled.wrappedBuffer(out.getArray(), 0, out.length());
+    }
+
+    private TMemoryBuffer encode(byte[] before) {
+        try {
+            TMemoryBuffer out = new TMemoryBuffer(HEAD_BYTES + bodyBytes);
+            out.write(before, 0, before.length);
+            TBinaryProtocol protocol = new TBinaryProtocol(out);
+            protocol.writeMessageBegin(head);
+            body.write(protocol);
+            protocol.writeMessageEnd();
+            return out;
+        } catch (TException e) {
+            throw new IllegalStateException("cannot serialize the reply", e);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.flotilla.example.kv.rpc;
+
+import io.flotilla.example.kv.server.ClientConnection;
+import io.flotilla.example.kv.server.TimeoutHandler;
+import io.flotilla.example.kv.thrift.KeyValue;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import org.apache.thrift.TApplicationException;
+import org.apache.thrift.protocol.TMessage;
+import org.apache.thrift.protocol.TMessageType;
+
+/** One Thrift connection. Calls are served one at a time, in order. Owned by the connection's event loop. */
+final class ThriftConnection extends ClientConnection {
+    /** The first two bytes from a client that uses the unframed transport. */
+    private static final int UNFRAMED = 0x8001;
+
+    private final Calls calls;
+    private final TimeoutHandler watch;
+    private final ThriftLimits limits;
+
+    ThriftConnection(Calls calls, ThriftLimits limits, TimeoutHandler watch) {
+        super(watch);
+        this.watch = watch;
+        this.calls = calls;
+        this.limits = limits;
+    }
+
+    @Override
+    protected void onMessage(ChannelHandlerContext ctx, Object message) {
+        if (message instanceof FrameDecoder.BadLength bad) {
+            respondAndClose(ctx, refusal(bad.length(), bad.call()));
+            return;
+        }
+        if (message instanceof FrameDecoder.NoMemory dropped) {
+            String busy = "the node has no memory left for this call and did not execute it; try again";
+            respondAndClose(ctx, error(dropped.call(), TApplicationException.INTERNAL_ERROR, busy));
+            return;
+        }
+        if (FrameDecoder.isOneway((byte[]) message)) {
+            skip(ctx); // the service has no oneway methods
+            return;
+        }
+        serve(ctx, calls.handle((byte[]) message, calls.access().identify(null, ctx.channel())), reply -> {
+            if (reply.last() || closesAfterNextResponse()) {
+                respondAndClose(ctx, reply.frame());
+            } else if (reply.body() instanceof KeyValue.pipeline_result) {
+                ctx.pipeline().replace(this, null, new PipelinedConnection(calls, watch, reply));
+            } else {
+                respond(ctx, reply.frame());
+            }
+        });
+    }
+
+    @Override
+    protected void onRequestTimeout(ChannelHandlerContext ctx) {
+        String message = "the call did not arrive within " + limits.timeouts().requestMs() + " ms";
+        respondAndClose(
+                ctx, Reply.last(TApplicationException.PROTOCOL_ERROR, message).frame());
+    }
+
+    private ByteBuf refusal(int length, TMessage call) {
+        if (length >>> Short.SIZE == UNFRAMED) {
+            String message = "this port requires the framed transport; wrap the socket in TFramedTransport";
+            return Reply.last(TApplicationException.INVALID_TRANSFORM, message).unframed();
+        }
+        String message = "a frame of " + Integer.toUnsignedString(length)
+                + " bytes is outside the allowed range of 1 to " + limits.frameBytes()
+                + "; check the size of the value, and that the client uses the framed transport and the "
+                + "same TLS setting as this port";
+        return error(call, TApplicationException.PROTOCOL_ERROR, message);
+    }
+
+    private static ByteBuf error(TMessage call, int type, String message) {
+        return call.type == TMessageType.ONEWAY
+                ? Unpooled.EMPTY_BUFFER
+                : Reply.refusal(call, type, message).frame();
+    }
+}

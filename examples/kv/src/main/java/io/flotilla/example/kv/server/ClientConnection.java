@@ -1,0 +1,201 @@
+package io.flotilla.example.kv.server;
+
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * A client connection that serves one request at a time: it reads the next request only after the previous response is
+ * written. After a final response it lingers, so that the client can read that response. Owned by the connection's
+ * event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
+public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
+    /**
+     * How long input is discarded after the final response. Closing with unread input would reset the connection and
+     * lose the response.
+     */
+    private static final int LINGER_MS = 2_000;
+
+    private final TimeoutHandler watch;
+
+    /** Whether a read is pending. */
+    private boolean readPending;
+
+    /** True from the end of a request until its response is written. */
+    private boolean serving;
+
+    /** Whether the client has shut down its output. It may still wait for responses. */
+    private boolean inputEnded;
+
+    /** Whether the final response has been sent. Further input is discarded. */
+    private boolean ending;
+
+    protected ClientConnection(TimeoutHandler watch) {
+        this.watch = watch;
+    }
+
+    /** Returns a handler for a connection over the limit. It sends {@code response} and reads no request. */
+    public static ClientConnection rejecting(TimeoutHandler watch, Object response) {
+        return new ClientConnection(watch) {
+            @Override
+            public void channelActive(ChannelHandlerContext ctx) {
+                respondAndClose(ctx, response);
+            }
+
+            @Override
+            protected void onMessage(ChannelHandlerContext ctx, Object message) {}
+
+            @Override
+            protected void onRequestTimeout(ChannelHandlerContext ctx) {}
+        };
+    }
+
+    /**
+     * Handles a message, which is released afterwards. Must lead to {@link #readNext}, {@link #serve} or {@link
+     * #respondAndClose}.
+     */
+    protected abstract void onMessage(ChannelHandlerContext ctx, Object message);
+
+    /** Reports to the client, with {@link #respondAndClose}, that its request did not arrive in time. */
+    protected abstract void onRequestTimeout(ChannelHandlerContext ctx);
+
+    /** Releases the buffers of an incomplete request. */
+    protected void discardRequest() {}
+
+    protected final void readNext(ChannelHandlerContext ctx) {
+        readPending = true;
+        ctx.read();
+    }
+
+    /** Waits for the result of a complete request, and passes it to {@code then} on the event loop. */
+    protected final <T> void serve(ChannelHandlerContext ctx, CompletableFuture<T> result, Consumer<T> then) {
+        serving = true;
+        watch.serving();
+        result.thenAccept(value -> {
+            if (ctx.executor().inEventLoop()) {
+                then.accept(value);
+            } else {
+                ctx.executor().execute(() -> then.accept(value));
+            }
+        });
+    }
+
+    /** True once {@link #respondAndClose} was called. */
+    protected final boolean isEnding() {
+        return ending;
+    }
+
+    /** Whether the server is stopping, so that the current request must end with {@link #respondAndClose}. */
+    protected final boolean closesAfterNextResponse() {
+        return watch.closesAfterNextResponse();
+    }
+
+    /** Writes a response, and then reads the next request. */
+    protected final void respond(ChannelHandlerContext ctx, Object response) {
+        watch.writing();
+        ctx.writeAndFlush(response).addListener(done -> {
+            if (done.isSuccess()) {
+                next(ctx);
+            } else {
+                ctx.close();
+            }
+        });
+    }
+
+    /** Drops a request that must not be answered, and reads the next one. */
+    protected final void skip(ChannelHandlerContext ctx) {
+        serving = true;
+        ctx.executor().execute(() -> next(ctx)); // not inline: many queued requests would overflow the stack
+    }
+
+    /** Writes the final response, shuts down the output, and closes the connection after {@link #LINGER_MS}. */
+    protected final void respondAndClose(ChannelHandlerContext ctx, Object response) {
+        ending = true;
+        watch.writing();
+        ctx.writeAndFlush(response).addListener(done -> {
+            if (!done.isSuccess() || !(ctx.channel() instanceof DuplexChannel channel)) {
+                ctx.close();
+                return;
+            }
+            SslHandler tls = ctx.pipeline().get(SslHandler.class);
+            ChannelFuture closeNotify = tls == null ? ctx.newSucceededFuture() : tls.closeOutbound();
+            closeNotify.addListener(sent -> channel.shutdownOutput());
+            channel.config().setAutoRead(true);
+            ctx.executor().schedule(() -> ctx.close(), LINGER_MS, TimeUnit.MILLISECONDS);
+        });
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext ctx) {
+        readNext(ctx);
+    }
+
+    /** Reads again if the last read did not complete a message. */
+    @Override
+    public final void channelReadComplete(ChannelHandlerContext ctx) {
+        if (readPending) {
+            ctx.read();
+        }
+    }
+
+    @Override
+    public final void channelRead(ChannelHandlerContext ctx, Object message) {
+        readPending = false;
+        try {
+            if (!ending) {
+                onMessage(ctx, message);
+            }
+        } finally {
+            ReferenceCountUtil.release(message);
+        }
+    }
+
+    @Override
+    public final void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event == TimeoutHandler.REQUEST_TIMEOUT && !ending) {
+            discardRequest();
+            onRequestTimeout(ctx);
+        } else if (event instanceof ChannelInputShutdownEvent || event instanceof SslCloseCompletionEvent) {
+            inputEnded = true;
+            if (ending) {
+                ctx.close();
+            } else {
+                closeIfDone(ctx);
+            }
+        }
+    }
+
+    @Override
+    public final void channelInactive(ChannelHandlerContext ctx) {
+        discardRequest();
+    }
+
+    @Override
+    public final void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        discardRequest();
+        ctx.close();
+    }
+
+    /** Reads the next request. Requests that a client sent before it shut down its output are still served. */
+    private void next(ChannelHandlerContext ctx) {
+        serving = false;
+        watch.idle();
+        readNext(ctx);
+        closeIfDone(ctx);
+    }
+
+    private void closeIfDone(ChannelHandlerContext ctx) {
+        if (inputEnded && !serving && !ending) {
+            ctx.close();
+        }
+    }
+}
