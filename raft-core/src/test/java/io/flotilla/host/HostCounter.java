@@ -38,6 +38,7 @@ public final class HostCounter {
     volatile Runnable beforeClose = () -> {};
     volatile First beforePrepare = NOTHING;
     volatile First beforeLookup = NOTHING;
+    private volatile Runnable beforeUpdate = () -> {};
     /** What is on disk: count, index of the last command. */
     private volatile long[] synced = {0, 0};
 
@@ -76,6 +77,14 @@ public final class HostCounter {
     /** Runs {@code action} whenever a state machine is closed. */
     public void onClose(Runnable action) {
         beforeClose = action;
+    }
+
+    /** Runs {@code action} inside the next update, which does not return before the action does. */
+    public void duringNextUpdate(Runnable action) {
+        beforeUpdate = () -> {
+            beforeUpdate = () -> {};
+            action.run();
+        };
     }
 
     public void failSnapshots() {
@@ -117,6 +126,7 @@ public final class HostCounter {
 
         @Override
         public Result update(Command command) {
+            beforeUpdate.run();
             state = new long[] {state[0] + 1, command.index()};
             if (writeThrough) {
                 synced = state;
