@@ -89,7 +89,7 @@ public final class NodeHost implements AutoCloseable {
 
     /**
      * Stops the local replica without removing it from its group, or cancels a pending start or join. Same as {@link
-     * Groups#stopReplica(long)}.
+     * Groups#stopReplica(long)}, but throws {@link FlotillaException.Stopped} if the host is closed.
      */
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
         return host.lifecycle.stop(groupId);
@@ -97,7 +97,7 @@ public final class NodeHost implements AutoCloseable {
 
     /**
      * Lifts the quarantine of the local replica. Same as {@link Groups#resume(long)}, but throws {@link
-     * FlotillaException.UnknownGroup} instead of failing the future.
+     * FlotillaException.UnknownGroup} and {@link FlotillaException.Stopped} instead of failing the future.
      */
     public CompletableFuture<@Nullable Void> resume(long groupId) {
         requireOpen();

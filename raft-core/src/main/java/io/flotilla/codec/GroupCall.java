@@ -27,7 +27,13 @@ public sealed interface GroupCall<R extends @Nullable Object> {
     record Change(MembershipEdit edit) implements GroupCall<Membership> {}
 
     /** A leadership transfer to the voter on {@code hostId}, or if that is empty, to {@code replicaId}. */
-    record Transfer(long replicaId, String hostId) implements GroupCall<@Nullable Void> {}
+    record Transfer(long replicaId, String hostId) implements GroupCall<@Nullable Void> {
+        /**
+         * In place of the replica id, with a host: refuses the transfer unless the target is responsive. Older releases
+         * ignore it.
+         */
+        public static final long IF_RESPONSIVE = -1;
+    }
 
     /** Starts to use one {@link io.flotilla.model.GroupFeatures feature}. {@code leaseMs} applies only to leases. */
     record UseFeature(long feature, int leaseMs) implements GroupCall<@Nullable Void> {}

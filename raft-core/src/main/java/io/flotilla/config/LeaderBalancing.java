@@ -10,6 +10,7 @@ import java.util.function.LongFunction;
 /**
  * Settings of the leader balancer. Use the same ones on every host: a host without a balancer is given no leaderships.
  * Once placement has a configuration, it balances the groups that it manages, and uses only {@code preferredHosts}.
+ * It leaves alone those with witnesses or permanent learners.
  *
  * @param interval the time between rounds; 1 second to 1 day
  * @param maxTransfers the most leaderships that a host gives away in one round; at least 1

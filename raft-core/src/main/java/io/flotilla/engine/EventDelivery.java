@@ -61,7 +61,7 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
             Replica replica = parts.groups.find(write.key().groupId(), write.groupUid());
             if (replica != null && replica.key().equals(write.key())) {
                 parts.groups.input(replica, new LocalInput.Durable(write.writeId()));
-                parts.groups.processIfMany();
+                parts.groups.processIfBatchIsFull();
             }
         }
         parts.writes.finish(task);

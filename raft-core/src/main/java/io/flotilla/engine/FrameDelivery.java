@@ -11,7 +11,7 @@ record FrameDelivery(WorkerParts parts) {
     void deliver(InboundBatch batch) {
         for (int i = 0; i < batch.messages.size(); i++) {
             deliver(batch.messages.get(i), batch);
-            parts.groups.processIfMany();
+            parts.groups.processIfBatchIsFull();
         }
         for (int i = 0; i < batch.requests.size(); i++) {
             deliver(batch.requests.get(i), batch);

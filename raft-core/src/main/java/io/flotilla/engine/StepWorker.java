@@ -138,7 +138,7 @@ public final class StepWorker implements EngineAgent {
         int count = 0;
         for (WorkerEvent event = inbox.takeEvent(); event != null; event = inbox.takeEvent()) {
             events.deliver(event);
-            groups.processIfMany();
+            groups.processIfBatchIsFull();
             if (++count == limit) {
                 break;
             }

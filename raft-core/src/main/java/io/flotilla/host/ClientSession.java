@@ -23,7 +23,7 @@ final class ClientSession implements Session {
 
     private static final byte IN_FLIGHT = 2;
 
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     private final long groupId;
     private final long id;
     private final long token;
@@ -34,7 +34,7 @@ final class ClientSession implements Session {
     private long next = 1;
     private volatile boolean closed;
 
-    ClientSession(RequestAdmission requests, long groupId, long id, long token) {
+    ClientSession(RequestIntake requests, long groupId, long id, long token) {
         this.requests = requests;
         this.groupId = groupId;
         this.id = id;

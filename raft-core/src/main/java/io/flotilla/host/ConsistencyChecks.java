@@ -38,18 +38,18 @@ public final class ConsistencyChecks {
     private static final int MAX_HASH_BYTES = 64;
 
     private final Engine engine;
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     private final GroupCalls calls;
     private final HostCalls hosts;
     /** By token. Guarded by {@code this}. */
     private final Map<Long, Probe> probes = new TreeMap<>();
 
-    public ConsistencyChecks(Engine engine, RequestAdmission requests, GroupCalls calls, HostCalls hosts) {
+    public ConsistencyChecks(Engine engine, RequestIntake requests, GroupCalls calls, HostCalls hosts) {
         this.engine = engine;
         this.requests = requests;
         this.calls = calls;
         this.hosts = hosts;
-        hosts.register(EXPECT, request -> expect(ByteBuffer.wrap(request)));
+        hosts.register(EXPECT, request -> registerCheck(ByteBuffer.wrap(request)));
         hosts.register(COLLECT, request -> collect(ByteBuffer.wrap(request).getLong()));
     }
 
@@ -117,7 +117,7 @@ public final class ConsistencyChecks {
         return Duration.ofNanos(deadlineNs - requests.nowNs());
     }
 
-    private synchronized CompletableFuture<byte[]> expect(ByteBuffer request) {
+    private synchronized CompletableFuture<byte[]> registerCheck(ByteBuffer request) {
         ReplicaHandle handle = requests.fullReplica(request.getLong());
         long token = request.getLong();
         if (!handle.status().isActive()) {

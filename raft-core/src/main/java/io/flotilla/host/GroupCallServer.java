@@ -21,9 +21,9 @@ public final class GroupCallServer {
     /** The local request times out slightly earlier, so that its more specific error still reaches the caller. */
     private static final long REPLY_MARGIN_NS = 100_000_000L;
 
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
 
-    public GroupCallServer(RequestAdmission requests) {
+    public GroupCallServer(RequestIntake requests) {
         this.requests = requests;
     }
 
@@ -70,7 +70,11 @@ public final class GroupCallServer {
         } else if (call instanceof GroupCall.Change change) {
             return requests.submit(new ReconfigureRequest(groupId, change.edit(), timeoutNs));
         } else if (call instanceof GroupCall.Transfer transfer) {
-            return requests.submit(new TransferRequest(groupId, target(transfer, handle), timeoutNs, true));
+            long target = target(transfer, handle);
+            return requests.submit(
+                    transfer.replicaId() == GroupCall.Transfer.IF_RESPONSIVE
+                            ? TransferRequest.optional(groupId, target, timeoutNs)
+                            : new TransferRequest(groupId, target, timeoutNs, true));
         } else if (call instanceof GroupCall.UseFeature use) {
             if (Long.bitCount(use.feature()) != 1 || use.leaseMs() < 0 || use.leaseMs() > GroupFeatures.MAX_LEASE_MS) {
                 throw new FlotillaException.InvalidRequest("malformed call: " + use + " is out of range");

@@ -36,12 +36,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Calls that work on any host: they use the local replica if there is one, and otherwise the leader's. Thread safe. */
 public final class GroupCalls {
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     private final ReplicaRegistry replicas;
     /** Guards itself. */
     private final RandomSource tokens;
 
-    public GroupCalls(RequestAdmission requests, ReplicaRegistry replicas, long seed) {
+    public GroupCalls(RequestIntake requests, ReplicaRegistry replicas, long seed) {
         this.requests = requests;
         this.replicas = replicas;
         this.tokens = new SplitMixRandom(seed);
@@ -137,6 +137,11 @@ public final class GroupCalls {
         return voter != 0
                 ? transfer(groupId, voter, timeout)
                 : once(groupId, new GroupCall.Transfer(0, hostId), timeout);
+    }
+
+    /** A transfer for balancing. It blocks no writes for a target that does not answer the leader. */
+    public CompletableFuture<@Nullable Void> transferIfResponsive(long groupId, String hostId, Duration timeout) {
+        return once(groupId, new GroupCall.Transfer(GroupCall.Transfer.IF_RESPONSIVE, hostId), timeout);
     }
 
     /** The id of the voter on a host; 0 if there is none. */

@@ -22,10 +22,10 @@ public final class HostCallRouter implements HostCalls {
     private static final Pattern NAME = Pattern.compile("[a-z0-9.-]{1,64}");
 
     private final Engine engine;
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     private final Map<String, Service> services = new ConcurrentSkipListMap<>();
 
-    public HostCallRouter(Engine engine, RequestAdmission requests) {
+    public HostCallRouter(Engine engine, RequestIntake requests) {
         this.engine = engine;
         this.requests = requests;
     }

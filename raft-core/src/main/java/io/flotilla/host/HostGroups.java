@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /** Implements {@link Groups}. */
 public final class HostGroups implements Groups {
     private final Engine engine;
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     private final ReplicaCatalog catalog;
     private final ReplicaRegistry replicas;
     private final ReplicaLifecycle lifecycle;
@@ -48,7 +48,7 @@ public final class HostGroups implements Groups {
 
     public HostGroups(
             Engine engine,
-            RequestAdmission requests,
+            RequestIntake requests,
             ReplicaCatalog catalog,
             ReplicaRegistry replicas,
             ReplicaLifecycle lifecycle,

@@ -26,11 +26,11 @@ public final class HostReads implements Reads {
     private static final int MAX_LOG_BYTES = 64 << 20;
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     private final GroupCalls calls;
     private final LogDb store;
 
-    public HostReads(RequestAdmission requests, GroupCalls calls, LogDb store) {
+    public HostReads(RequestIntake requests, GroupCalls calls, LogDb store) {
         this.requests = requests;
         this.calls = calls;
         this.store = store;

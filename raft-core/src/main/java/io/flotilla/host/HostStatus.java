@@ -50,7 +50,7 @@ public final class HostStatus {
         boolean ready = live
                 && !engine.isStoreFull()
                 && engine.pendingWriteAgeMs() < STALLED_COMMIT_MS
-                && lifecycle.failures().ofRecorded().isEmpty()
+                && lifecycle.failures().openFailures().isEmpty()
                 && joins.describe().isEmpty()
                 && replicas.all().stream().allMatch(HostStatus::serves);
         return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""));
@@ -89,9 +89,9 @@ public final class HostStatus {
         lines.addAll(joins.describe());
         lifecycle
                 .failures()
-                .ofJoins()
+                .joinFailures()
                 .forEach((group, reason) -> lines.add("group " + group + " could not be joined: " + reason));
-        lifecycle.failures().ofRecorded().forEach((group, reason) -> {
+        lifecycle.failures().openFailures().forEach((group, reason) -> {
             if (replicas.get(group) == null) {
                 lines.add("group " + group + " could not be started: " + reason);
             }

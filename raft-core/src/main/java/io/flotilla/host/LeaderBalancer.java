@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.engine.Engine;
@@ -15,27 +16,28 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Evens out leaderships. Each host announces how many groups it leads, and gives one away only to a preferred host or to
  * a host that leads at least two fewer. A balanced cluster therefore moves nothing. Runs on its own thread.
  */
 public final class LeaderBalancer implements EngineAgent {
-    private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
     /** Shorter than any interval, so that the counts include the transfers of the previous round. */
     private static final long ANNOUNCE_NS = 400_000_000L;
 
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
 
+    /** {@code blockedWrites} completes with true if the leader began the transfer and it failed. */
+    private record Transfer(String toHost, CompletableFuture<Boolean> blockedWrites) {}
+
     private final LeaderBalancing settings;
     private final Engine engine;
     private final ReplicaRegistry replicas;
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     private final String self;
     private final BooleanSupplier suspended;
-    private final List<CompletableFuture<?>> transfers = new ArrayList<>();
+    private final List<Transfer> transfers = new ArrayList<>();
+    private final Backoff failedTargets = new Backoff(Duration.ofSeconds(2), Duration.ofSeconds(60));
     private long announceAtNs;
     private long roundAtNs;
     /** Rounds start at different groups, so that transfers that keep failing cannot use up every round. */
@@ -45,10 +47,10 @@ public final class LeaderBalancer implements EngineAgent {
             LeaderBalancing settings,
             Engine engine,
             ReplicaRegistry replicas,
-            RequestAdmission requests,
+            RequestIntake requests,
             BooleanSupplier suspended) {
         this.suspended = suspended;
-        this.settings = settings;
+        this.settings = PreferredHosts.guard(settings);
         this.engine = engine;
         this.replicas = replicas;
         this.requests = requests;
@@ -74,23 +76,34 @@ public final class LeaderBalancer implements EngineAgent {
             return 0;
         }
         announceAtNs = nowNs + ANNOUNCE_NS;
-        if (suspended.getAsBoolean() || !engine.acceptsLeaders()) {
+        // A host that sends no count is given no leaderships.
+        if (suspended.getAsBoolean()
+                || !engine.acceptsLeaders()
+                || !engine.describeStuckCalls().isEmpty()) {
             return 0;
         }
         List<ReplicaHandle> led = replicas.all().stream()
                 .filter(handle -> handle.leader().replicaId() == handle.config().replicaId())
                 .toList();
         engine.workers().broadcast(new HostMessage.LeaderCount(led.size()));
-        transfers.removeIf(CompletableFuture::isDone);
+        removeFinished(nowNs);
         if (nowNs - roundAtNs >= 0 && transfers.isEmpty()) {
             roundAtNs = nowNs + settings.interval().toNanos();
-            try {
-                balance(led, engine.incarnations().loads().leaderCounts(nowNs));
-            } catch (RuntimeException e) {
-                LOG.warn("leader balancing skips a round: {}", e.toString());
-            }
+            Map<String, Integer> counts = engine.incarnations().loads().leaderCounts(nowNs);
+            counts.keySet().removeIf(host -> failedTargets.isPaused(host, nowNs));
+            balance(led, counts);
         }
         return 0;
+    }
+
+    private void removeFinished(long nowNs) {
+        transfers.removeIf(transfer -> {
+            boolean done = transfer.blockedWrites.isDone();
+            if (done && transfer.blockedWrites.join()) {
+                failedTargets.onFailure(transfer.toHost, "a leadership transfer failed", nowNs);
+            }
+            return done;
+        });
     }
 
     private void balance(List<ReplicaHandle> led, Map<String, Integer> counts) {
@@ -102,8 +115,13 @@ public final class LeaderBalancer implements EngineAgent {
                     membership.isChanging() ? null : target(groupId, membership, led.size() - transfers.size(), counts);
             if (target != null) {
                 counts.merge(target, 1, Integer::sum);
-                transfers.add(requests.submit(TransferRequest.optional(
-                        groupId, GroupCalls.voterOn(membership, target), TRANSFER_TIMEOUT.toNanos())));
+                TransferRequest request = TransferRequest.optional(
+                        groupId, GroupCalls.voterOn(membership, target), TRANSFER_TIMEOUT.toNanos());
+                transfers.add(new Transfer(
+                        target,
+                        requests.submit(request)
+                                .handle((nothing, cause) -> cause instanceof FlotillaException.LeadershipLost
+                                        || cause instanceof FlotillaException.DeadlineExceeded)));
             }
         }
     }

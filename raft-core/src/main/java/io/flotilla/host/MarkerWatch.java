@@ -19,7 +19,7 @@ final class MarkerWatch {
     private static final long STALL_ELECTION_TIMEOUTS = 3;
 
     private final Engine engine;
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     private final ReplicaHandle replica;
     private final CompletableFuture<?> reached;
     private final long deadlineNs;
@@ -30,7 +30,7 @@ final class MarkerWatch {
 
     private MarkerWatch(
             Engine engine,
-            RequestAdmission requests,
+            RequestIntake requests,
             ReplicaHandle replica,
             CompletableFuture<?> reached,
             long deadlineNs) {
@@ -46,7 +46,7 @@ final class MarkerWatch {
     /** Fails {@code reached} if the replica stops or stalls, or at the deadline. The caller completes it to end the watch. */
     static void watch(
             Engine engine,
-            RequestAdmission requests,
+            RequestIntake requests,
             ReplicaHandle replica,
             CompletableFuture<?> reached,
             long deadlineNs) {

@@ -337,13 +337,16 @@ public final class ReplicaLifecycle {
         }
         CompletableFuture<@Nullable Void> stopped = slot.beginStopping();
         failures.clear(groupId);
-        CompletableFuture<@Nullable InitialState> left = new CompletableFuture<>();
-        var unused = left.handle((restart, cause) -> restart)
+        CompletableFuture<@Nullable InitialState> workerStopped = new CompletableFuture<>();
+        var unused = workerStopped
+                .handle((restart, cause) -> restart)
                 .thenCombine(slot.opened(), (restart, nothing) -> restart)
                 .thenCompose(restart -> handle == null
                         ? DONE
                         : MachineOpener.release(handle).thenRun(() -> catalog.onStopped(handle, restart)))
-                .thenCompose(nothing -> handle != null && isDeleted(handle, left) ? cleanup.start(handle.key()) : DONE)
+                .thenCompose(nothing -> handle != null && isTombstoneDurable(handle, workerStopped)
+                        ? cleanup.start(handle.key())
+                        : DONE)
                 .thenCompose(nothing -> {
                     synchronized (lock) {
                         slots.remove(groupId);
@@ -353,7 +356,7 @@ public final class ReplicaLifecycle {
                             awaitInvitation(handle.config(), slot.factory);
                         }
                     }
-                    return left.whenComplete((restart, cause) -> {
+                    return workerStopped.whenComplete((restart, cause) -> {
                         if (cause == null) {
                             stopped.complete(null);
                         } else {
@@ -361,13 +364,13 @@ public final class ReplicaLifecycle {
                         }
                     });
                 });
-        engine.workers().of(groupId).submit(new Control.Stop(groupId, left));
+        engine.workers().of(groupId).submit(new Control.Stop(groupId, workerStopped));
         return stopped;
     }
 
     /** Whether the tombstone of a replica that has left its worker is durable. */
-    private boolean isDeleted(ReplicaHandle handle, CompletableFuture<?> left) {
-        return handle.isRemoved() && !left.isCompletedExceptionally() && engine.failure() == null;
+    private boolean isTombstoneDurable(ReplicaHandle handle, CompletableFuture<?> workerStopped) {
+        return handle.isRemoved() && !workerStopped.isCompletedExceptionally() && engine.failure() == null;
     }
 
     /** Deletes a stopped replica. The group's slot stays occupied until that is done. */

@@ -27,13 +27,13 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
         POSSIBLE
     }
 
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     final long groupId;
     private Effect effect;
     private long deadlineNs;
     private long attemptNs = FIRST_ATTEMPT_NS;
 
-    RetriedRequest(RequestAdmission requests, long groupId, Effect effect) {
+    RetriedRequest(RequestIntake requests, long groupId, Effect effect) {
         this.requests = requests;
         this.groupId = groupId;
         this.effect = effect;

@@ -9,7 +9,7 @@ import io.flotilla.request.Proposal;
 class SessionProposal extends RetriedRequest<ProposalResult> {
     private final byte[] entry;
 
-    SessionProposal(RequestAdmission requests, long groupId, byte[] entry, Effect effect) {
+    SessionProposal(RequestIntake requests, long groupId, byte[] entry, Effect effect) {
         super(requests, groupId, effect);
         this.entry = entry;
     }

@@ -15,18 +15,18 @@ final class SilenceWatch {
     private static final long PAUSE_NS = 500_000_000L;
     private static final long SILENCE_SECONDS = 3;
 
-    private final RequestAdmission requests;
+    private final RequestIntake requests;
     private final String hostId;
     private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
 
-    private SilenceWatch(RequestAdmission requests, String hostId) {
+    private SilenceWatch(RequestIntake requests, String hostId) {
         this.requests = requests;
         this.hostId = hostId;
     }
 
     /** Returns a future that follows {@code call}, unless the host goes silent first. */
     static CompletableFuture<byte[]> watch(
-            Engine engine, RequestAdmission requests, String hostId, CompletableFuture<byte[]> call) {
+            Engine engine, RequestIntake requests, String hostId, CompletableFuture<byte[]> call) {
         if (engine.incarnations().isOwn(hostId)) {
             return call;
         }

@@ -29,7 +29,7 @@ public final class SnapshotExport {
     private SnapshotExport() {}
 
     /** Brings the replica up to date if a quorum is reachable, takes a snapshot and copies it to a file. Blocks. */
-    public static SnapshotInfo export(Engine engine, RequestAdmission requests, long groupId, Path target) {
+    public static SnapshotInfo export(Engine engine, RequestIntake requests, long groupId, Path target) {
         requests.fullReplica(groupId);
         boolean linearizable = catchUp(engine, requests, groupId);
         ReplicaHandle handle = requests.member(groupId);
@@ -44,7 +44,7 @@ public final class SnapshotExport {
     }
 
     /** Returns whether the replica has applied all acknowledged writes. Waits for as long as it is catching up. */
-    private static boolean catchUp(Engine engine, RequestAdmission requests, long groupId) {
+    private static boolean catchUp(Engine engine, RequestIntake requests, long groupId) {
         while (true) {
             ReplicaHandle before = requests.member(groupId);
             long progress = before.machine().appliedIndex() + before.fetchedBytes();

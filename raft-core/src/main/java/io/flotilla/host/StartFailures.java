@@ -82,7 +82,7 @@ public final class StartFailures {
     }
 
     /** Returns, by group, why the latest attempt to follow a current invitation failed. */
-    public synchronized SortedMap<Long, String> ofJoins() {
+    public synchronized SortedMap<Long, String> joinFailures() {
         forgetWithdrawn();
         SortedMap<Long, String> reasons = new TreeMap<>();
         joins.forEach((groupId, join) -> reasons.put(groupId, join.reason));
@@ -90,7 +90,7 @@ public final class StartFailures {
     }
 
     /** Returns, by group, why the state machine of a recorded replica could not be opened or restored. */
-    public synchronized SortedMap<Long, String> ofRecorded() {
+    public synchronized SortedMap<Long, String> openFailures() {
         return new TreeMap<>(recorded);
     }
 

@@ -284,8 +284,9 @@ public final class Planner {
             if (group.isCounted() && !group.observed.isMoving()) {
                 group.hosts.clear();
                 group.observed.replicas().stream()
-                        .filter(replica ->
-                                replica.state() == ReplicaRole.FOLLOWER || replica.state() == ReplicaRole.LEADER)
+                        .filter(replica -> replica.state() == ReplicaRole.LEADER
+                                || (replica.state() == ReplicaRole.FOLLOWER
+                                        && replica.problem().isEmpty()))
                         .forEach(replica -> group.hosts.add(host(replica.hostId())));
                 if (restrictToCandidates(group)) {
                     misplaced.add(group.observed.groupId());

@@ -38,7 +38,9 @@ class PreferredHostFaultsTest {
 
         fleet.write(1);
 
-        assertThat(fleet.await(blockedMs)).as("ms for which writes were blocked").isZero();
+        assertThat(fleet.await(blockedMs))
+                .as("ms for which writes were blocked")
+                .isZero();
     }
 
     @ParameterizedTest(name = "placement: {0}")

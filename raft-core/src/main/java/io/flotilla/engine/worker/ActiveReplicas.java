@@ -251,7 +251,7 @@ public final class ActiveReplicas {
     }
 
     /** Calls {@link #process} early if many replicas are awake, while those that have had an input are still in the cache. */
-    public void processIfMany() {
+    public void processIfBatchIsFull() {
         if (touched.size() >= cachedReplicas && replicas.size() > manyAwake) {
             process();
         }

@@ -30,7 +30,7 @@ import io.flotilla.host.ReplicaCatalog;
 import io.flotilla.host.ReplicaJoins;
 import io.flotilla.host.ReplicaLifecycle;
 import io.flotilla.host.ReplicaRegistry;
-import io.flotilla.host.RequestAdmission;
+import io.flotilla.host.RequestIntake;
 import io.flotilla.host.placement.HostPlacement;
 import io.flotilla.host.placement.MetadataMachine;
 import io.flotilla.host.placement.PlacementContext;
@@ -64,7 +64,7 @@ public final class HostAssembly {
     public final Transport transport;
     public final Engine engine;
     public final ReplicaLifecycle lifecycle;
-    public final RequestAdmission requests;
+    public final RequestIntake requests;
     public final GroupCalls calls;
     public final HostGroups groups;
     public final HostReads reads;
@@ -100,7 +100,7 @@ public final class HostAssembly {
             ReplicaCatalog catalog = new ReplicaCatalog(store, engine.snapshots());
             this.lifecycle = new ReplicaLifecycle(config, engine, catalog, replicas, resolver);
             ReplicaJoins joins = new ReplicaJoins(engine, catalog, replicas, lifecycle, resolver);
-            this.requests = new RequestAdmission(config.hostId(), engine, lifecycle, replicas);
+            this.requests = new RequestIntake(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
             this.hostCalls = new HostCallRouter(engine, requests);
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);

@@ -103,8 +103,8 @@ final class HostReport {
         Map<Long, String> problems = new LinkedHashMap<>();
         Map<Long, String> leaderProblems = new TreeMap<>();
         host.lifecycle().opening().forEach(group -> problems.put(group, ""));
-        problems.putAll(host.lifecycle().failures().ofJoins());
-        problems.putAll(host.lifecycle().failures().ofRecorded());
+        problems.putAll(host.lifecycle().failures().joinFailures());
+        problems.putAll(host.lifecycle().failures().openFailures());
         for (ReplicaHandle handle : replicas) {
             ReplicaStatus status = handle.status();
             boolean learner = status.role().equals("learner");

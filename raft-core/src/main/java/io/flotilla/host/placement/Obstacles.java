@@ -1,6 +1,7 @@
 package io.flotilla.host.placement;
 
 import io.flotilla.ReplicaRole;
+import io.flotilla.host.Backoff;
 import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Move;

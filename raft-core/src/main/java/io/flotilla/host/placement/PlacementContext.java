@@ -8,7 +8,7 @@ import io.flotilla.host.HostGroups;
 import io.flotilla.host.InactiveMembers;
 import io.flotilla.host.ReplicaLifecycle;
 import io.flotilla.host.ReplicaRegistry;
-import io.flotilla.host.RequestAdmission;
+import io.flotilla.host.RequestIntake;
 import io.flotilla.spi.Transport;
 
 /**
@@ -21,7 +21,7 @@ public record PlacementContext(
         Transport transport,
         ReplicaRegistry replicas,
         ReplicaLifecycle lifecycle,
-        RequestAdmission requests,
+        RequestIntake requests,
         GroupCalls calls,
         HostCallRouter hostCalls,
         HostGroups groups,

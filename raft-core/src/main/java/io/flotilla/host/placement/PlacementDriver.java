@@ -1,6 +1,7 @@
 package io.flotilla.host.placement;
 
 import io.flotilla.config.LeaderBalancing;
+import io.flotilla.host.PreferredHosts;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.placement.ClusterView;
@@ -55,12 +56,11 @@ final class PlacementDriver implements EngineAgent {
     private long tickAtNs;
     private long roundAtNs;
     private long plannedVersion;
-    private boolean preferenceFailed;
 
     PlacementDriver(PlacementContext host, HostPlacement placement) {
         this.host = host;
         this.placement = placement;
-        this.leaders = host.leaderBalancing().withPreferredHosts(this::preferredHosts);
+        this.leaders = PreferredHosts.guard(host.leaderBalancing());
         tickAtNs = host.engine().clock().nanoTime();
         roundAtNs = tickAtNs;
     }
@@ -142,20 +142,6 @@ final class PlacementDriver implements EngineAgent {
                 : nowNs;
     }
 
-    /** A failure in the application's function must not stop placement. */
-    private Set<String> preferredHosts(long groupId) {
-        try {
-            return new TreeSet<>(host.leaderBalancing().preferredHosts().apply(groupId));
-        } catch (Throwable e) { // whatever user code throws
-            if (!preferenceFailed) {
-                LOG.warn(
-                        "preferredHosts failed for group {}, so any host may lead it; this is logged once", groupId, e);
-            }
-            preferenceFailed = true;
-            return Set.of();
-        }
-    }
-
     private void start(List<Move> moves, Set<Long> planned, PlacementConfig config, ClusterView view) {
         PlacementConfig.Balancing limits = config.balancing();
         Map<String, Integer> busy = new TreeMap<>();
@@ -174,7 +160,8 @@ final class PlacementDriver implements EngineAgent {
         for (Move move : moves) {
             if (move.reason() == Move.Reason.LEADER) {
                 if (moving == 0 && inFlight.size() < limits.maxTransfers()) {
-                    transfer(move.groupId(), move.to().get(0));
+                    String target = move.to().get(0);
+                    track(target, host.calls().transferIfResponsive(move.groupId(), target, TIMEOUT));
                 }
                 continue;
             }
@@ -198,13 +185,12 @@ final class PlacementDriver implements EngineAgent {
             String successor = managed && group.isMoving() ? Obstacles.successorOfBlockedLeader(group, view) : null;
             if (successor != null
                     && transfers.size() < Math.max(1, config.balancing().maxTransfers())) {
-                transfer(group.groupId(), successor);
+                track(successor, host.calls().transfer(group.groupId(), successor, TIMEOUT));
             }
         }
     }
 
-    private void transfer(long groupId, String toHost) {
-        CompletableFuture<?> result = host.calls().transfer(groupId, toHost, TIMEOUT);
+    private void track(String toHost, CompletableFuture<?> result) {
         transfers.add(new Transfer(toHost, result));
         inFlight.add(result);
     }

@@ -1,4 +1,4 @@
-package io.flotilla.host.placement;
+package io.flotilla.host;
 
 import java.time.Duration;
 import java.util.Map;
@@ -6,19 +6,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Pauses for hosts at which something has failed. A pause doubles if the failure recurs soon after it. */
-final class Backoff {
+public final class Backoff {
     private record Pause(long untilNs, long lengthNs, String reason) {}
 
     private final long firstNs;
     private final long longestNs;
     private final Map<String, Pause> pauses = new TreeMap<>();
 
-    Backoff(Duration first, Duration longest) {
+    public Backoff(Duration first, Duration longest) {
         this.firstNs = first.toNanos();
         this.longestNs = longest.toNanos();
     }
 
-    void onFailure(String hostId, String reason, long nowNs) {
+    public void onFailure(String hostId, String reason, long nowNs) {
         pauses.values().removeIf(pause -> nowNs - pause.untilNs > longestNs);
         if (!isPaused(hostId, nowNs)) {
             Pause last = pauses.get(hostId);
@@ -27,18 +27,17 @@ final class Backoff {
         }
     }
 
-    boolean isPaused(String hostId, long nowNs) {
+    public boolean isPaused(String hostId, long nowNs) {
         return reason(hostId, nowNs) != null;
     }
 
     /** Why the host is paused; null if it is not. */
-    @Nullable
-    String reason(String hostId, long nowNs) {
+    public @Nullable String reason(String hostId, long nowNs) {
         Pause pause = pauses.get(hostId);
         return pause != null && nowNs - pause.untilNs < 0 ? pause.reason : null;
     }
 
-    void clear() {
+    public void clear() {
         pauses.clear();
     }
 }

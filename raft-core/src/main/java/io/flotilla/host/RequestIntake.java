@@ -27,13 +27,13 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Checks requests against the host's state and limits, and queues them for their step worker. Thread safe. */
-public final class RequestAdmission {
+public final class RequestIntake {
     private final String hostId;
     private final Engine engine;
     private final ReplicaLifecycle lifecycle;
     private final ReplicaRegistry replicas;
 
-    public RequestAdmission(String hostId, Engine engine, ReplicaLifecycle lifecycle, ReplicaRegistry replicas) {
+    public RequestIntake(String hostId, Engine engine, ReplicaLifecycle lifecycle, ReplicaRegistry replicas) {
         this.hostId = hostId;
         this.engine = engine;
         this.lifecycle = lifecycle;

@@ -1,0 +1,39 @@
+package io.flotilla.host;
+
+import ch.qos.logback.classic.Logger;
+import io.flotilla.config.LeaderBalancing;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.LongFunction;
+import org.slf4j.LoggerFactory;
+
+/** Calls the application's {@code preferredHosts}, so that a failure in it stops neither the balancer nor placement. */
+public final class PreferredHosts implements LongFunction<Set<String>> {
+    private static final Logger LOG = LoggerFactory.getLogger(PreferredHosts.class);
+
+    private final LongFunction<Set<String>> function;
+    private boolean logged;
+
+    private PreferredHosts(LongFunction<Set<String>> function) {
+        this.function = function;
+    }
+
+    /** Returns settings in which a failure counts as no preference. They are for one thread. */
+    public static LeaderBalancing guard(LeaderBalancing settings) {
+        return settings.withPreferredHosts(new PreferredHosts(settings.preferredHosts()));
+    }
+
+    @Override
+    public Set<String> apply(long groupId) {
+        try {
+            return new TreeSet<>(function.apply(groupId));
+        } catch (Throwable e) { // whatever user code throws
+            if (!logged) {
+                LOG.warn(
+                        "preferredHosts failed for group {}, so any host may lead it; this is logged once", groupId, e);
+            }
+            logged = true;
+            return Set.of();
+        }
+    }
+}
