@@ -283,19 +283,6 @@
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
           <!-- Internal packages. -->
           <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.host.*:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
-          <!-- Internal types in a public package. -->
-          <sourceFileExcludes>
-            <exclude>**/model/AdvertisedAddress.java</exclude>
-            <exclude>**/model/HostIds.java</exclude>
-            <exclude>**/model/KnownStores.java</exclude>
-            <exclude>**/model/LocalInput.java</exclude>
-            <exclude>**/model/MembershipEdit.java</exclude>
-            <exclude>**/model/MemoryBudget.java</exclude>
-            <exclude>**/model/Message*.java</exclude>
-            <exclude>**/model/SharedValues.java</exclude>
-            <exclude>**/model/StorePoint.java</exclude>
-            <exclude>**/model/Update.java</exclude>
-          </sourceFileExcludes>
           <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,client,kv,demo,ledger,ondisk,benchmark,chaos,compatibility</skippedModules>
         </configuration>
         <executions><execution><id>javadoc</id><phase>verify</phase><goals><goal>jar</goal></goals></execution></executions>

@@ -65,6 +65,9 @@ record FrameDelivery(WorkerParts parts) {
         if (replica.failure() != null) {
             return;
         }
+        if (message instanceof Message.TimeoutNow && replica.handle().isStuck()) {
+            return; // the transfer fails, because this replica would complete no proposal as the leader
+        }
         if (parts.memberChecks.isAuthentic(replica, message, batch)) {
             if (!parts.groups.hasMemoryFor(replica, message) || !parts.hibernation.onMessage(replica, message)) {
                 return;

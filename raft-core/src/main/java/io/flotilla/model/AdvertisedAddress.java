@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates advertised addresses, {@code host:port} or {@code [v6]:port}. Does not resolve names, so a valid address
  * may be unreachable.
+ *
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class AdvertisedAddress {
     /** The same limit as for names. */
     private static final int MAX_BYTES = 255;

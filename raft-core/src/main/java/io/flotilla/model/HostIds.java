@@ -5,7 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The syntax of host ids.
+ *
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class HostIds {
     private static final int MAX_LENGTH = 255;
     private static final Pattern VALID = Pattern.compile("[A-Za-z0-9._-]+");

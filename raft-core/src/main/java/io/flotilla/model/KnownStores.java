@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
  * @param latest the incarnation in each peer's latest handshake
  * @param first the incarnation in each peer's first handshake; used when a membership specifies none
  * @param addresses the known addresses
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public record KnownStores(
         SortedMap<String, Long> latest, SortedMap<String, Long> first, SortedMap<String, String> addresses) {
     /** Creates an instance without addresses. */

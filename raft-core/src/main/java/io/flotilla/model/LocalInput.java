@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An input from the engine to a replica's protocol. It is never sent over the network.
+ *
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public sealed interface LocalInput {
     /** Checks the deadlines. An early tick is harmless. */
     record Tick() implements LocalInput {}

@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A requested membership change, independent of the membership to which it will be applied.
+ *
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public sealed interface MembershipEdit {
     /** In place of an expected membership index: the change is unconditional. */
     long ANY_INDEX = -1;

@@ -4,7 +4,10 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A limit on bytes that many groups share, such as those of proposals or of received frames. Thread safe.
+ *
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class MemoryBudget {
     private final long limitBytes;
     private final AtomicLong reservedBytes = new AtomicLong();

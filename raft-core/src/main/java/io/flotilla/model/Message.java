@@ -9,7 +9,10 @@ import java.util.List;
  *
  * <p>An {@link AfterPersist} message reveals persistent state, so it is sent only once that state is durable (thesis
  * §3.8). An {@link Immediate} message may be sent at once.
+ *
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public sealed interface Message {
     MessageKind kind();
 

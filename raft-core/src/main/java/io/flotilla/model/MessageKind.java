@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
  * <p>To add a kind, add a record in {@link Message}, a constant here with the next code, its fields in {@code
  * codec.MessageLayout} and {@code codec.MessageDecoder}, and its handler in {@code raft.Role}. An omission fails the
  * build: switches over this enum have no {@code default}, and {@code MessageKindTest} covers all constants.
+ *
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public enum MessageKind {
     PRE_VOTE(1, 56, false),
     PRE_VOTE_RESPONSE(2, 41, false),

@@ -6,7 +6,10 @@ import java.util.function.Function;
 /**
  * A small cache that lets groups with equal members share one immutable value. That saves heap, and cache misses when
  * many groups are busy. A collision only costs the sharing, so behaviour does not depend on it. Internal; thread safe.
+ *
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class SharedValues<K, V> {
     private static final int SLOTS = 256;
 

@@ -8,7 +8,9 @@ package io.flotilla.model;
  * @param opening how many times the store had been opened, from 1; 0 if unknown
  * @param openingId a random id that distinguishes this opening from one with the same number in a copy of the store
  * @param commits a lower bound on the number of batches that the store had made durable
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public record StorePoint(long store, long opening, long openingId, long commits) {
     /** The unknown position. */
     public static final StorePoint NONE = new StorePoint(0, 0, 0, 0);

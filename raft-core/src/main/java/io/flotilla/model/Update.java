@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Handle it in this order: send {@link #messages}, submit {@link #write}, apply up to {@link #applyTo}, then the
  * rest. The messages need not wait for the write: the protocol holds back those that must, until the engine reports
  * {@link LocalInput.Durable}.
+ *
+ * @hidden internal
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class Update {
     /** Entries that a member needs and that are no longer in memory: {@code [low, high)}, at least one block, about {@code maxBytes}. */
     public record RangeWanted(long member, long low, long high, int maxBytes) {}

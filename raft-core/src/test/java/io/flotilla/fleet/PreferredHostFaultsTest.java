@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -29,10 +30,14 @@ class PreferredHostFaultsTest {
     void leadershipDoesNotMoveToAStuckStateMachine(boolean placement) {
         Fleet fleet = fleet(placement);
         CompletableFuture<Long> blockedMs = new CompletableFuture<>();
+        AtomicLong earlyBlockedMs = new AtomicLong();
         // The simulation continues inside the update, so for h3 that call hangs.
         fleet.disk("h3", 1).duringNextUpdate(() -> {
             fleet.until(() -> fleet.host(3).info(1).status().startsWith("STUCK"));
             preferred = () -> Set.of("h3");
+            // A balancer may try one transfer until h3's last announcement expires. That blocks for an election
+            // timeout.
+            earlyBlockedMs.set(blockedMs(fleet, 5));
             blockedMs.complete(blockedMs(fleet, 20));
         });
 
@@ -41,6 +46,7 @@ class PreferredHostFaultsTest {
         assertThat(fleet.await(blockedMs))
                 .as("ms for which writes were blocked")
                 .isZero();
+        assertThat(earlyBlockedMs).hasValueLessThan(placement ? 1 : 1_500);
     }
 
     @ParameterizedTest(name = "placement: {0}")
