@@ -1,10 +1,10 @@
 package io.flotilla.host;
 
-import ch.qos.logback.classic.Logger;
 import io.flotilla.config.LeaderBalancing;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongFunction;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Calls the application's {@code preferredHosts}, so that a failure in it stops neither the balancer nor placement. */

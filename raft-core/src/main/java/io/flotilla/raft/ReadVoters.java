@@ -73,7 +73,7 @@ final class ReadVoters {
         replication.askVoters(sequence, NONE);
     }
 
-    /** True if others could answer the newest round as well. */
+    /** Whether the round has not been sent to all voters for a comparison yet. */
     boolean canAskOthers(long sequence) {
         return compared != sequence;
     }
@@ -82,7 +82,7 @@ final class ReadVoters {
         return compared != 0;
     }
 
-    /** A quorum has answered {@code confirmed}. */
+    /** Updates the latency comparison after a quorum has answered the round with sequence number {@code confirmed}. */
     void onConfirmed(long confirmed) {
         if (compared == 0 || confirmed < compared) {
             return;

@@ -45,14 +45,17 @@ final class ElectionPacer {
     private final Predicate<Replica> canReachQuorum;
     private final List<Admitted> admitted = new ArrayList<>();
     private final int maxUrgent;
-    /** Elections for which callers wait. They have slots of their own, and no queue: the callers ask again. */
+    /**
+     * Admitted elections that requests are waiting for. These have separate slots and no queue: a refused request
+     * retries.
+     */
     private final List<Admitted> urgent = new ArrayList<>();
 
     private final ArrayDeque<Replica> first = new ArrayDeque<>();
     private final ArrayDeque<Replica> later = new ArrayDeque<>();
     private final RetryQueue failed = new RetryQueue();
     private final RetryQueue unreachable = new RetryQueue();
-    /** When a peer last won an election for which it goes first; null if none has. */
+    /** When a peer last won an election as its group's first candidate; null if no peer has. */
     private @Nullable Long peerProgressNs;
     /** When {@link #later} was last empty. */
     private long laterSinceNs;
@@ -67,7 +70,7 @@ final class ElectionPacer {
         return !first.isEmpty() || !later.isEmpty() || !failed.waiting.isEmpty() || !unreachable.waiting.isEmpty();
     }
 
-    /** Admits an election now, if a slot is free and nobody is queued for it. */
+    /** Admits an election now, if a slot is free and no other replica is queued. */
     boolean tryAdmit(Replica replica, long nowNs) {
         RetryQueue retry = retryQueueOf(replica);
         List<Admitted> slots = retry == null ? admitted : retry.slots;
@@ -79,7 +82,7 @@ final class ElectionPacer {
         return true;
     }
 
-    /** Admits an election for which callers wait, if there are not too many of those. */
+    /** Admits an election that requests are waiting for, unless {@code maxUrgent} such elections are in progress. */
     boolean tryAdmitUrgent(Replica replica, long nowNs) {
         if (urgent.size() >= maxUrgent) {
             return false;
@@ -110,13 +113,13 @@ final class ElectionPacer {
         return all;
     }
 
-    /** A peer has won an election for which it goes first, so it is probably still working through its own queue. */
+    /** Records that a peer has won an election as first candidate. That peer probably has more elections queued. */
     void onPeerProgress(long nowNs) {
         peerProgressNs = nowNs;
     }
 
     /**
-     * Passes queued replicas to {@code wake} while there is room. Those that no longer need a turn are dropped.
+     * Passes queued replicas to {@code wake} while slots are free. Replicas that no longer need to be woken are dropped.
      *
      * @param backlogNs postpones the expiry of slots, as it postpones the timeouts of their elections
      */
@@ -158,7 +161,10 @@ final class ElectionPacer {
         }
     }
 
-    /** The pre-vote of a peer that cannot win must not cost the first candidate its turn. */
+    /**
+     * Whether the replica is awake, but has seen neither a leader nor a candidate. A first candidate in this state is
+     * still admitted: it may have been woken by the pre-vote of a peer that cannot win.
+     */
     private static boolean isAwakeWithoutElection(Replica replica) {
         return replica.isActive()
                 && !replica.sleep().sawCandidate
@@ -179,7 +185,11 @@ final class ElectionPacer {
         return replica.sleep().triedElection ? failed : null;
     }
 
-    /** Competing with the peers that go first would repeat their work, and move most leaders to the fastest host. */
+    /**
+     * Whether a replica in {@link #later} may be admitted. A parked replica waits while the first candidates on other
+     * hosts are winning elections: competing with them would repeat their work, and move most leaders to the fastest
+     * host.
+     */
     private boolean isDue(Replica replica, long nowNs) {
         long timeoutNs = replica.electionTimeoutNs();
         return replica.sleep().phase != SleepState.Phase.PARKED

@@ -39,7 +39,7 @@ record ElectionScheduler(
         }
     }
 
-    /** A lost host is back, so the groups that have a member on it get another regular turn. */
+    /** Requeues the failed elections of groups with a member on a host that has returned, as if they had not failed. */
     void retrySooner(String host) {
         for (Replica replica : pacer.retries()) {
             if (replica.memberOn(host) != 0) {
@@ -53,7 +53,10 @@ record ElectionScheduler(
         return firstCandidate(replica) == replica.key().replicaId();
     }
 
-    /** The group id picks one live voter to go first, which spreads the leaders and avoids split votes; 0 for none. */
+    /**
+     * Returns the live voter that should campaign first; 0 for none. Choosing by group id spreads the leaders and
+     * avoids split votes.
+     */
     long firstCandidate(Replica replica) {
         List<Long> voters = new ArrayList<>();
         replica.raft().membership().voters().forEach((id, host) -> {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * io.flotilla.raft.Suspension}.
  *
  * <p>Replicas that support each other ({@link SupportAgreements}) fall asleep on their own, and any request or message
- * wakes them. With a member on a host without that feature, an idle leader adds an offer to its heartbeats instead. The
+ * wakes them. If a member's host lacks the support feature, an idle leader adds a sleep offer to its heartbeats instead. The
  * member sleeps and accepts, and the leader sleeps last. Such a pair cannot stay half asleep: an awake leader repeats its
  * heartbeats, and any other awake replica repeats its pre-votes.
  *
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class Hibernation implements SleepPolicy {
     /** Election timeouts without a request after which a group sleeps. */
     private static final int IDLE_TIMEOUTS = 3;
-    /** With more awake replicas than this, those that have had no request do not wait that long. */
+    /** With more awake replicas than this, a leader that has had no request skips the {@link #IDLE_TIMEOUTS} wait. */
     private static final int CROWD = 1024;
 
     /** A leader's standing offer, which it repeats with each heartbeat, and the hosts that have yet to accept it. */
@@ -103,7 +103,10 @@ public final class Hibernation implements SleepPolicy {
         return agreements.isPossibleWithAll(leader) && !losses.isRoundLost(leader);
     }
 
-    /** Lets a replica without heartbeats sleep if it is idle. Returns the protocol time of the next call that it needs. */
+    /**
+     * Lets an idle replica sleep if it neither sends nor expects heartbeats. Returns the protocol time at which to
+     * call this method again.
+     */
     public long maintain(Replica replica) {
         Support support = replica.raft().support();
         boolean leads = replica.raft().role() == RoleKind.LEADER;
@@ -150,7 +153,7 @@ public final class Hibernation implements SleepPolicy {
             }
         }
         if (hosts.stream().anyMatch(agreements::isPossibleWith)) {
-            return; // it is about to accept support
+            return; // that member is about to accept support, so it needs no sleep offer
         }
         if (leader.raft().matchedByAll() < leader.raft().lastIndex()) {
             groups.input(leader, new LocalInput.MatchDue()); // lets the members compact their logs first
@@ -234,7 +237,8 @@ public final class Hibernation implements SleepPolicy {
         offers.remove(leader.key().groupId());
         groups.process();
         if (offer.partners.equals(partnersOf(leader))) {
-            // One that seems to be down may be asleep with an older log.
+            // Notify the members that are not partners: a member that seems to be down may be asleep with an older
+            // log.
             agreements.notifyMembers(leader, offer.partners);
             groups.suspend(leader, Phase.ASLEEP);
         }
@@ -255,7 +259,9 @@ public final class Hibernation implements SleepPolicy {
 
     // ---- waking -----------------------------------------------------------------------------------------------------
 
-    /** As {@link #onRequest(Replica)}, but a request that needs no leader starts no election, and so never waits. */
+    /**
+     * As {@link #onRequest(Replica)}, but a snapshot or a read at an index wakes a parked replica without an election.
+     */
     @Override
     public boolean onRequest(Replica replica, Request request) {
         if (replica.sleep().phase == Phase.PARKED
@@ -266,7 +272,7 @@ public final class Hibernation implements SleepPolicy {
     }
 
     /**
-     * A caller's request is about to reach the replica. Its election, if it needs one, goes before those in the pacer's queues.
+     * Wakes the replica for a request. If the replica needs an election, that election bypasses the pacer's queues.
      *
      * @return false if the replica stays parked, because too many such elections are in progress
      */
@@ -323,7 +329,7 @@ public final class Hibernation implements SleepPolicy {
                 && message.term() == replica.raft().term();
     }
 
-    /** The sender has no leader, so it neither leads nor supports anybody. */
+    /** Ends the support between this replica and the sender of a pre-vote, which evidently has no leader. */
     private void onPreVote(Replica replica, Message.PreVote preVote) {
         RaftNode raft = replica.raft();
         agreements.useHeartbeats(replica, replica.hostOf(preVote.from()));
@@ -343,7 +349,7 @@ public final class Hibernation implements SleepPolicy {
             boolean unsure = replica.sleep().phase == Phase.UNSURE;
             groups.resume(replica);
             if (message instanceof Message.PreVote) {
-                groups.input(replica, new LocalInput.LeaderLost()); // it has restarted or stepped down
+                groups.input(replica, new LocalInput.LeaderLost()); // the leader has restarted or stepped down
             } else if (unsure && !replica.raft().support().reliesOnPulses()) {
                 // The leader may have seen no lapse, and then sends no heartbeats unless it is asked.
                 send(replica, leaderHost(replica), Sleep.Step.WAKE, 0);
@@ -353,7 +359,8 @@ public final class Hibernation implements SleepPolicy {
         }
         if (message instanceof Message.PreVote preVote
                 && replica.raft().suspension().isBetterCandidate(preVote)) {
-            // The sender's pacer has admitted an election for this group, which the sender is unlikely to win.
+            // Campaign too: the sender's pacer has admitted an election for this group, but the sender is unlikely to
+            // win.
             groups.input(replica, new LocalInput.ElectionDue());
         }
     }
@@ -401,7 +408,7 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onLeadership(Replica replica) {
-        onGone(replica); // the next leader may be unable to reach a replica that still relies on the former one
+        onGone(replica); // ends its support: the next leader may be unable to reach a replica that relies on the former leader
         replica.sleep().triedElection &= replica.raft().leaderId() == 0;
     }
 
@@ -438,7 +445,9 @@ public final class Hibernation implements SleepPolicy {
         losses.suspect(leader);
     }
 
-    /** Wakes the leaders whose member on that host may never have been started, because it cannot wake them itself. */
+    /**
+     * Wakes the leaders whose member on that host may never have been started. Such a member cannot wake its leader.
+     */
     public void onReachable(String host) {
         boolean forbidsSleep = peers.lacksFeature(host, Handshake.HIBERNATION);
         for (Replica replica : groups.all()) {
@@ -486,7 +495,9 @@ public final class Hibernation implements SleepPolicy {
         return lapses.hasWork();
     }
 
-    /** Ends the support that rests on those pulses, and queues a sleeping replica that relied on them. */
+    /**
+     * Ends the replica's support if it depends on the lapsed pulses, and queues the replica to wake if it is asleep.
+     */
     private void applyLapse(Replica replica, Lapse lapse) {
         if (groups.areManyAwake() && replica.sleep().isAwake()) {
             sleepIfSettled(replica, lapse);
@@ -508,8 +519,7 @@ public final class Hibernation implements SleepPolicy {
     }
 
     /**
-     * Puts a replica to sleep before its idle time is over, so that it renews its support when the pacer admits it. If
-     * thousands did so at once, their heartbeats would time out in the queues, and the elections would keep those long.
+     * Puts a replica to sleep before its idle time is over, so that it renews its support when the pacer admits it. If thousands renewed at once, their heartbeats would time out in the queues, and the resulting elections would keep the queues long.
      * A leader with a member on an older release stays awake, because that member needs heartbeats.
      */
     private void sleepIfSettled(Replica replica, Lapse lapse) {

@@ -22,10 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class HostPulses {
     private static final int PULSES_PER_TIMEOUT = 3;
-    /** In place of a worker's number, until the first pulse of an expected host arrives. */
+    /** The placeholder for a peer's worker number, until the first pulse of an expected host arrives. */
     private static final int ANY_WORKER = -1;
 
-    /** The pulses of a peer's worker have stopped, or have shown that a notice is missing. They were complete at {@code heardNs}. */
+    /**
+     * The pulses of a peer's worker have stopped, or have shown that a notice was missed. {@code heardNs} is the time
+     * of the last pulse before the gap.
+     */
     record Lapse(String host, int worker, long heardNs) {}
 
     /** The pulses of one worker of a peer. */
@@ -38,11 +41,11 @@ final class HostPulses {
     private static final class Peer {
         final Map<Integer, Source> sources = new TreeMap<>();
         long sentEpoch;
-        /** When it is due for a pulse; null for at once. */
+        /** When the next pulse to this peer is due; null for at once. */
         @Nullable
         Long pulseAtNs;
 
-        /** One of its workers went silent, and none has been heard since. */
+        /** Whether a worker of this peer has timed out, and no pulse has arrived from the peer since. */
         boolean lost;
 
         Peer(long firstEpoch) {
@@ -54,7 +57,7 @@ final class HostPulses {
     private final long firstEpoch;
     private final Outbound outbound;
     private final Map<String, Peer> peers = new TreeMap<>();
-    /** 0 until the worker has had a replica. It sends no pulses before that. */
+    /** The pulse timeout. It is 0, and no pulses are sent, until the worker has had a replica. */
     private int timeoutMs;
 
     HostPulses(int worker, long firstEpoch, Outbound outbound) {
@@ -86,12 +89,15 @@ final class HostPulses {
         return next;
     }
 
-    /** Returns this worker's epoch for a host, which is sent pulses from now on. */
+    /** Returns this worker's epoch for a host, and starts sending pulses to that host. */
     long epochFor(String host) {
         return peer(host).sentEpoch;
     }
 
-    /** Starts to exchange pulses with a host. It counts as lost unless one arrives within this worker's timeout. */
+    /**
+     * Starts to exchange pulses with a host. The host counts as lost unless a pulse arrives within this worker's
+     * timeout.
+     */
     void expect(String host, long nowNs) {
         Peer peer = peer(host);
         if (peer.sources.isEmpty() && !peer.lost) {
@@ -115,7 +121,7 @@ final class HostPulses {
         return worker;
     }
 
-    /** Whether a pulse of that host has arrived, and it has not been lost since. */
+    /** Whether a pulse of that host has arrived, and the host has not been lost since. */
     boolean isHeard(String host) {
         Peer peer = peers.get(host);
         return peer != null && !peer.lost && !peer.sources.isEmpty() && !peer.sources.containsKey(ANY_WORKER);
@@ -127,8 +133,9 @@ final class HostPulses {
     }
 
     /**
-     * Makes the replica of a group on that host wake, even if this message is lost. It is also sent to a lost host, which may
-     * only be slow, and would check all its groups if it missed one.
+     * Sends a notice, which wakes the group's replica on that host. If the notice is lost, the raised epoch has the
+     * same effect. Lost hosts are notified too: such a host may only be slow, and a missed notice would make it check
+     * all its groups.
      */
     void sendNotice(String host, long groupId) {
         Peer peer = peer(host);
@@ -136,7 +143,7 @@ final class HostPulses {
         outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, true, groupId, timeoutMs));
     }
 
-    /** Sends the pulses that are due. Called once per {@code periodNs}, so they become due that much earlier. {@code nowNs} is on the engine's clock, because peers do not know when protocol time stops here. */
+    /** Sends the pulses that are due. Called once per {@code periodNs}, so each pulse is scheduled one period early. {@code nowNs} is on the engine's clock, because peers do not know when protocol time stops here. */
     void sendPulses(long nowNs, long periodNs) {
         peers.forEach((host, peer) -> {
             if (timeoutMs > 0 && (peer.pulseAtNs == null || nowNs - peer.pulseAtNs >= 0)) {
@@ -165,7 +172,7 @@ final class HostPulses {
         return lapse;
     }
 
-    /** Returns the workers of peers that have just been silent for their timeout. */
+    /** Returns a lapse for each worker of a peer whose pulses have just timed out. */
     List<Lapse> expire(long nowNs) {
         List<Lapse> lapses = new ArrayList<>(0);
         peers.forEach((host, peer) -> {

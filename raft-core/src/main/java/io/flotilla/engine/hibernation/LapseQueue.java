@@ -17,7 +17,7 @@ final class LapseQueue {
     private final ActiveReplicas groups;
     private final int replicasPerIteration;
     private final BiConsumer<Replica, Lapse> action;
-    /** The lapses that have not begun: at most one for each worker of a peer. */
+    /** The lapses that wait to be applied: at most one for each worker of a peer. */
     private final ArrayDeque<Lapse> waiting = new ArrayDeque<>();
 
     private @Nullable Lapse current;
@@ -29,7 +29,7 @@ final class LapseQueue {
         this.action = action;
     }
 
-    /** Queues a lapse, and begins with it at once if no other one is in progress. */
+    /** Queues a lapse, and starts to apply it at once if no other lapse is in progress. */
     void add(Lapse lapse) {
         if (waiting.stream().noneMatch(each -> each.host().equals(lapse.host()) && each.worker() == lapse.worker())) {
             waiting.add(lapse);
@@ -43,7 +43,10 @@ final class LapseQueue {
         return current != null;
     }
 
-    /** Continues the work, and returns the number of replicas that it looked at. Unless that is 0, more may be left. */
+    /**
+     * Applies lapses to the next batch of replicas, and returns the size of the batch. Unless that is 0, more may be
+     * left.
+     */
     int run() {
         int count = 0;
         while (count < replicasPerIteration) {

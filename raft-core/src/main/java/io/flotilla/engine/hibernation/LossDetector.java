@@ -29,7 +29,7 @@ public final class LossDetector {
     /** Bounds the replies that wait for a stalled log store. */
     private static final int MAX_WAITING_REPLIES = 1024;
 
-    /** A slow host gets at most this many more election timeouts. */
+    /** The timeout for a slow host is extended by at most this many election timeouts. */
     private static final int MAX_EXTRA_TIMEOUTS = 3;
 
     /** A member that has owed an answer since {@code unansweredNs}, and was suspected at {@code suspectedNs}. */
@@ -41,7 +41,9 @@ public final class LossDetector {
         long repliedNs = Long.MIN_VALUE;
         /** How long that echo took. */
         long roundTripNs;
-        /** A leader that waits to learn whether its heartbeat was lost; null if none has asked in this interval. */
+        /**
+         * A leader that waits to learn whether its heartbeat was lost; null if no leader has asked in this interval.
+         */
         @Nullable
         Replica waitingLeader;
 
@@ -88,7 +90,10 @@ public final class LossDetector {
         }
     }
 
-    /** Whether a later echo has overtaken the leader's last heartbeat to some member. Until then, echoes are sent. */
+    /**
+     * Whether the leader's last heartbeat to some member was lost, because a later echo has returned first. While that
+     * is unknown, this call requests another echo.
+     */
     boolean isRoundLost(Replica leader) {
         for (long member : leader.raft().membership().members().keySet()) {
             if (leader.raft().support().hasUnansweredRound(member)) {
@@ -146,7 +151,7 @@ public final class LossDetector {
     }
 
     public void onEcho(Echo echo, String host) {
-        groups.process(); // the messages that arrived before it
+        groups.process(); // first handles the messages that arrived before the echo
         Peer peer = peers.get(host);
         if (!echo.isReply()) {
             reply(echo, host);

@@ -25,7 +25,7 @@ import java.util.List;
  * <p>Liveness argument. Raft needs three things from heartbeats, and each has a replacement.
  *
  * <ol>
- *   <li>A follower must notice that its leader is gone. It relies only after an offer that carried the current epoch of the
+ *   <li>A follower must notice that its leader is gone. It relies on pulses only after an offer that carried the current epoch of the
  *       leader's worker. From that offer on, the leader sends a notice when it steps down, stops, fails or commits a new
  *       membership. The follower then gets the notice, or a later pulse with an unexpected epoch, or no pulse for a timeout.
  *       In each case its election timer runs again.
@@ -49,7 +49,7 @@ final class SupportAgreements {
     private final PeerIncarnations peers;
     private final HostPulses pulses;
 
-    /** This worker sends no pulses, so its leaders send heartbeats. */
+    /** Whether this worker has stopped sending pulses. Its leaders then send heartbeats. */
     private boolean paused;
 
     SupportAgreements(
@@ -103,7 +103,8 @@ final class SupportAgreements {
                     && !paused
                     && !leader.raft().isTransferring()
                     && leader.raft().isMembershipSettled()) {
-                // Not earlier: the commit of a membership must notify the members of the one before it.
+                // Offer only once the membership is settled: its commit must notify the members of the previous
+                // membership.
                 agree(leader, "");
                 send(leader, member.hostId(), Step.OFFER);
             }
@@ -138,7 +139,7 @@ final class SupportAgreements {
         }
     }
 
-    /** From now on others may rely on the replica. {@code leaderHost} is empty for a leader. */
+    /** Records that other members may now rely on the replica's pulses. {@code leaderHost} is empty for a leader. */
     static void agree(Replica replica, String leaderHost) {
         replica.sleep().agreedIn = replica.raft().membership();
         replica.sleep().agreedWith = leaderHost;
@@ -159,7 +160,7 @@ final class SupportAgreements {
 
     // ---- the other side ends them -----------------------------------------------------------------------------------
 
-    /** The replica of the group on that host has withdrawn. */
+    /** Handles a notice: the group's replica on that host has ended its agreements. */
     void onNotice(Replica replica, String host) {
         useHeartbeats(replica, host);
         if (host.equals(replica.sleep().agreedWith)) {
@@ -194,7 +195,10 @@ final class SupportAgreements {
         return true;
     }
 
-    /** Runs the election timer of a follower again. One that sleeps asks for heartbeats when it wakes. */
+    /**
+     * Restarts the election timer of a follower, and asks its leader for heartbeats. A sleeping follower asks when it
+     * wakes.
+     */
     void stopRelying(Replica follower, long heardNs) {
         if (follower.raft().support().reliesOnPulses()) {
             follower.raft().support().stopRelying(heardNs);
@@ -205,12 +209,15 @@ final class SupportAgreements {
         }
     }
 
-    /** The follower keeps relying on pulses, because an overloaded leader may take over an election timeout to answer. */
+    /**
+     * Asks the leader for heartbeats. The follower keeps relying on pulses, because an overloaded leader may need more
+     * than an election timeout to answer.
+     */
     void askForHeartbeats(Replica follower) {
         send(follower, follower.sleep().agreedWith, Step.WITHDRAW);
     }
 
-    /** A leader's member on that host needs heartbeats. Does nothing on other replicas. */
+    /** Makes a leader send heartbeats to its member on that host. Does nothing if the replica does not lead. */
     void useHeartbeats(Replica replica, String host) {
         setLiveness(replica, replica.memberOn(host), Liveness.HEARTBEATS);
     }
@@ -225,7 +232,10 @@ final class SupportAgreements {
 
     // ---- this side ends them ----------------------------------------------------------------------------------------
 
-    /** A host whose log store is stalled sends no pulses. Its leaders can still serve reads, and hand over in order. */
+    /**
+     * Pauses support while the log store is stalled and no pulses are sent. The leaders fall back to heartbeats, so
+     * they can still serve reads and transfer leadership.
+     */
     void setPaused(boolean value) {
         boolean begins = value && !paused;
         paused = value;

@@ -94,7 +94,7 @@ public final class ActiveReplicas {
         return leaders;
     }
 
-    /** Sets the policy, which is built after this object because it needs it. */
+    /** Sets the policy. It cannot be a constructor argument, because the policy depends on this object. */
     public void setPolicy(SleepPolicy newPolicy) {
         policy = newPolicy;
     }
@@ -159,7 +159,7 @@ public final class ActiveReplicas {
 
     /** Removes a replica, which is never processed again. Returns null if there is none. */
     public @Nullable Replica remove(long groupId) {
-        process(); // it must issue its pending writes, and leave the list of touched replicas
+        process(); // the replica must issue its pending writes, and leave the list of touched replicas
         Replica replica = byGroup.remove(groupId);
         if (replica != null) {
             lastFound = null;
@@ -189,7 +189,7 @@ public final class ActiveReplicas {
         return areManyAwake() || timers.isCompactionPeriod();
     }
 
-    /** Whether so many replicas are awake that periodic work on each one is a burden. */
+    /** Whether so many replicas are awake that periodic work per replica must be reduced. */
     public boolean areManyAwake() {
         return replicas.size() > manyAwake;
     }
@@ -250,7 +250,9 @@ public final class ActiveReplicas {
         return !touched.isEmpty();
     }
 
-    /** Calls {@link #process} early if many replicas are awake, while those that have had an input are still in the cache. */
+    /**
+     * Calls {@link #process} early if many replicas are awake, while the touched replicas are still in the CPU cache.
+     */
     public void processIfBatchIsFull() {
         if (touched.size() >= cachedReplicas && replicas.size() > manyAwake) {
             process();
@@ -339,7 +341,7 @@ public final class ActiveReplicas {
 
     // ---- callers ----------------------------------------------------------------------------------------------------
 
-    /** A caller waits at the replica until {@code deadlineNs} at the latest. */
+    /** Makes the replica's timer fire by {@code deadlineNs}, the deadline of a request that waits at the replica. */
     public void onPending(Replica replica, long deadlineNs) {
         if (deadlineNs < replica.callersDueNs) {
             replica.callersDueNs = deadlineNs;
@@ -370,7 +372,9 @@ public final class ActiveReplicas {
         }
     }
 
-    /** The timers that neither an awake replica nor a caller of a suspended one needs. */
+    /**
+     * The number of leaked timers, which belong neither to an awake replica nor to a request at a suspended replica.
+     */
     public int timersLeftOver() {
         return Math.max(0, replicaTimers.count() - replicas.size());
     }

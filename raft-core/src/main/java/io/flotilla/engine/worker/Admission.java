@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Admits the requests in a step worker's inbox at the rate at which they finish. Owned by the step worker.
  *
- * <p>Only so many groups work on requests at a time, so under overload the backlog stays here. The queues that the
+ * <p>A limited number of groups work on requests at a time, so under overload the backlog stays here. The queues that the
  * protocol shares, in the network and before the log store, stay short. See {@link AdmissionSlots}.
  *
  * <p>Once requests have waited for {@link #OVERLOAD_NS}, the worker queues only as many as it starts in a second, and refuses
@@ -30,14 +30,16 @@ public final class Admission {
     private final Timers timers;
     private final int maxInProgress;
     private final AdmissionSlots slots;
-    /** The requests that had to wait. They leave the inbox, so that their timeouts run and are checked. */
+    /**
+     * The requests that had to wait. They are moved out of the inbox so that their timeouts start and can be checked.
+     */
     private final RequestBacklog backlog = new RequestBacklog();
     /** The number of waiting requests at which proposals and reads are refused. */
     private int limit = MAX_QUEUE;
 
     private long periodStartNs;
 
-    /** The requests of other hosts in the inbox. */
+    /** The number of requests from other hosts that wait for admission. */
     private int forwarded;
 
     private long taken;
@@ -53,7 +55,7 @@ public final class Admission {
         this.periodStartNs = timers.nowNs();
     }
 
-    /** The groups that hold a slot. */
+    /** The number of groups with requests in progress. */
     int inProgress() {
         return slots.taken();
     }
@@ -70,7 +72,7 @@ public final class Admission {
         return queued;
     }
 
-    /** Whether a proposal that arrives from another host may skip the inbox. It must not overtake an earlier one. */
+    /** Whether a proposal from another host may skip the inbox without overtaking an earlier request. */
     public boolean isOpen() {
         return forwarded == 0 && backlog.isEmpty() && inProgress() < maxInProgress;
     }
@@ -120,7 +122,7 @@ public final class Admission {
                 "a request for group " + request.groupId() + " timed out in the queue of an overloaded host; back off");
     }
 
-    /** The replica has been given a request. */
+    /** Counts the replica as having requests in progress. */
     public void onRequest(Replica replica) {
         slots.take(replica);
     }
@@ -146,9 +148,12 @@ public final class Admission {
         }
     }
 
-    /** Takes over the requests that have to wait. Call after the last {@link #take} of an iteration. */
+    /**
+     * Moves the requests that have to wait from the inbox to the backlog. Call after the last {@link #take} of an
+     * iteration.
+     */
     public void endIteration() {
-        // With free slots, what is in the inbox has only just arrived, and the next iteration takes it.
+        // If slots are free, the requests in the inbox have only just arrived, and the next iteration takes them.
         while ((inProgress() >= maxInProgress || !backlog.isEmpty()) && backlog.size() < MAX_QUEUE) {
             Request request = receive();
             if (request == null) {
@@ -166,7 +171,7 @@ public final class Admission {
         inbox.limitLoad(backlog.isEmpty() ? Integer.MAX_VALUE : Math.max(0, limit - backlog.size()));
     }
 
-    /** The worker has stopped. */
+    /** Rejects the waiting requests, because the worker has stopped. */
     public void end(FlotillaException cause) {
         backlog.drain(request -> request.reject(cause));
     }

@@ -5,29 +5,36 @@ import io.flotilla.replica.Replica;
 /**
  * Counts the groups of a step worker that work on requests. Owned by that worker.
  *
- * <p>A group's slot ends when it has applied something or has nothing in progress. It also expires, so that groups without a
- * quorum do not block the others. The expiry follows the time that groups take to finish. With a fixed one, slow groups
- * would count as stuck, and the work admitted in their place would make them slower still.
+ * <p>A group's slot is freed when the group has applied an entry or has no request in progress. A slot also expires,
+ * so that groups without a quorum do not block the others. The expiry time follows the time that groups take to
+ * finish. If it were fixed, slow groups would count as stuck, and the work admitted in their place would make them
+ * slower still.
  */
 final class AdmissionSlots {
     /** A slot expires at the end of the period after the one in which it was taken. A period is at least this long. */
     private static final long MIN_PERIOD_NS = 250_000_000L;
 
-    /** All slots expire if they are taken and no group finishes for at least this long. */
+    /** If all slots are taken and no group finishes for at least this long, all slots expire. */
     private static final long MIN_STUCK_NS = 50_000_000L;
 
-    /** Neither time grows beyond this. */
+    /** The upper limit of the period and of the time after which all slots expire. */
     private static final long MAX_EXPIRY_NS = 1_000_000_000L;
 
-    /** Both are this multiple of {@link #durationNs}. */
+    /** Within their limits, those two times are this multiple of {@link #durationNs}. */
     private static final int EXPIRY_FACTOR = 6;
 
-    /** A longer duration raises the estimate by this part of itself, plus {@link #MIN_STEP_NS}. */
+    /**
+     * A sample above {@link #durationNs} raises that estimate by one step: the estimate divided by this, plus {@link
+     * #MIN_STEP_NS}.
+     */
     private static final int STEP_DIVISOR = 128;
 
     private static final long MIN_STEP_NS = 50_000L;
 
-    /** A shorter duration lowers it by this many steps, so that it settles where an eighth of the durations are shorter. */
+    /**
+     * A sample below the estimate lowers it by this many steps, so the estimate settles where an eighth of the samples
+     * are shorter.
+     */
     private static final int STEPS_DOWN = 7;
 
     private final Timers timers;
@@ -41,7 +48,10 @@ final class AdmissionSlots {
     /** When a slot was last free or freed. All times here are protocol times. */
     private long progressNs;
 
-    /** How long the fastest groups take to finish. Overload slows all groups, but a slow host only some. */
+    /**
+     * An estimate of how long the fastest groups take to finish. The fastest are used because overload slows all
+     * groups, while a slow host slows only some.
+     */
     private long durationNs;
 
     AdmissionSlots(Timers timers, int count) {

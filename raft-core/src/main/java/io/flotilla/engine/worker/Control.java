@@ -28,7 +28,7 @@ public sealed interface Control {
             @Nullable String quarantine)
             implements Control {}
 
-    /** This host waits to join the group, so an invitation is reported to it. */
+    /** Marks a group that this host waits to join, so that an invitation to the group is reported to the host. */
     record Expect(long groupId) implements Control {}
 
     /** Stops a replica. {@code done} gets the state to restart from; null if the state in memory cannot be trusted. */
@@ -37,7 +37,7 @@ public sealed interface Control {
     /** A state machine failed to restore a received snapshot. */
     record NotRecovered(ReplicaHandle handle, String reason) implements Control {}
 
-    /** The last call has left the old state machine of a replica that installs a snapshot, so the install can go on. */
+    /** The old state machine of a replica has no more calls in progress, so the snapshot install can continue. */
     record Released(ReplicaHandle handle) implements Control {}
 
     /** Writes a metadata record. {@code durable} is completed on the step worker. */

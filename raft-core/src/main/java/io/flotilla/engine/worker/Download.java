@@ -94,7 +94,7 @@ public final class Download {
         return nowNs - pausedSinceNs < PAUSE_NS << Math.min(failures - 1, MAX_DOUBLINGS);
     }
 
-    /** How long the transfer has been paused. */
+    /** How long the transfer has been paused; 0 if it is in flight. */
     public long pausedForNs(long nowNs) {
         return inFlight ? 0 : nowNs - pausedSinceNs;
     }

@@ -14,7 +14,10 @@ public final class InboundBatch {
     public final String fromHost;
     /** The store incarnation in the sender's latest handshake. */
     public final long fromStore;
-    /** Whether that is the first store seen for the host. A member without a recorded store is bound to that one. */
+    /**
+     * Whether {@link #fromStore} is the first store seen for the host. A member without a recorded store is bound to
+     * its host's first store.
+     */
     public final boolean isFirstStore;
     /** The length of the frame, which bounds the memory of this batch. */
     final int bytes;

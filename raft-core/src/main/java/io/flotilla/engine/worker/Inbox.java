@@ -32,7 +32,10 @@ public final class Inbox {
     /** The total length of the queued frames. */
     private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
 
-    /** A lower limit for frames with entries, because leaders send those again. */
+    /**
+     * The byte limit for frames with entries. It is lower than for other frames, because leaders resend dropped
+     * entries.
+     */
     private final long maxAppendBytes;
 
     private final ManyToOneConcurrentArrayQueue<Request> requests =
@@ -80,7 +83,10 @@ public final class Inbox {
         return new FlotillaException.Busy("the request queue of the group's step worker is full; back off");
     }
 
-    /** Administrative calls are not refused for overload: they may be what ends it. */
+    /**
+     * Whether overload may refuse the request. Administrative calls are exempt, because they may be needed to end the
+     * overload.
+     */
     private static boolean isLoad(Request request) {
         Request local = request.future();
         return local instanceof Proposal
@@ -164,8 +170,8 @@ public final class Inbox {
     }
 
     /**
-     * Fails the queued requests. One that is added concurrently is failed here, or by its caller, who sees {@link
-     * #ended}.
+     * Fails the queued requests. A request that is added concurrently is failed either here or by its caller, which
+     * sees {@link #ended}.
      */
     private void refuseRequests(FlotillaException cause) {
         synchronized (requests) {

@@ -24,26 +24,32 @@ public final class Leaders {
     private static final Logger LOG = LoggerFactory.getLogger(Leaders.class);
     private static final LocalInput HEARTBEAT_DUE = new LocalInput.HeartbeatDue();
     private static final LocalInput STEP_DOWN = new LocalInput.StepDown();
-    /** After a store stall of this length plus two election timeouts, leaders that are left step down. */
+    /** After a store stall of this length plus two election timeouts, the remaining leaders step down. */
     private static final long STEP_DOWN_NS = 7_000_000_000L;
 
     /** With a stalled store, this many times {@code pacedRounds} leaders start a transfer each second. */
     private static final int HANDOVER_FACTOR = 4;
-    /** One lost message must not cost a leader its regular heartbeats. */
+    /**
+     * A leader's rounds may be delayed only after this many are unanswered, so that a single lost message has no
+     * effect.
+     */
     private static final int UNPACED_ROUNDS = 2;
 
     private final ActiveReplicas groups;
     private final Timers timers;
     private final int pacedRounds;
 
-    // Leaders that no longer need these heartbeats are dropped when their turn comes.
+    // The leaders that send a heartbeat every interval, and those that send paced rounds. Stale entries are removed
+    // when polled.
     private final ArrayDeque<Replica> regular = new ArrayDeque<>();
     private final ArrayDeque<Replica> paced = new ArrayDeque<>();
 
-    /** The leaders that get a regular round in this interval. They queue again behind those that get none. */
+    /**
+     * The leaders that send a regular round in this interval. They are requeued behind the leaders that were skipped.
+     */
     private final List<Replica> served = new ArrayList<>();
 
-    /** Busy leaders send heartbeats only as often as idle ones. */
+    /** Whether busy leaders currently send heartbeats only as often as idle leaders. */
     private boolean sendsFewer;
 
     Leaders(ActiveReplicas groups, Timers timers, int pacedRounds) {
@@ -79,15 +85,19 @@ public final class Leaders {
         beatPaced(limit);
     }
 
-    /** A worker that is behind with its frames sends fewer rounds, because their answers would lengthen the backlog. */
+    /**
+     * The limit on paced or repeated rounds per interval. It shrinks while received frames are queued, because the
+     * responses would lengthen that backlog.
+     */
     private int roundLimit() {
         long periodNs = timers.heartbeatPeriodNs();
         return (int) Math.max(1, pacedRounds * periodNs / Math.max(periodNs, timers.backlogNs()));
     }
 
     /**
-     * Rounds that repeat one that may still be queued are limited, and served in turn. Otherwise their number would grow with the
-     * round-trip time, and a long queue between two hosts would keep itself long.
+     * Sends the regular rounds. At most {@code limit} leaders, in turn, repeat a round that may still be queued.
+     * Otherwise the repeats would grow with the round-trip time, and keep a long queue between two hosts from
+     * draining.
      */
     private void beatRegular(int limit) {
         int repeats = 0;
@@ -139,7 +149,7 @@ public final class Leaders {
         groups.policy().onHeartbeat(leader);
     }
 
-    /** Messages to a host may have been lost. */
+    /** Notifies the leaders that were streaming entries to a host that their messages may have been lost. */
     public void onUnreachable(String hostId) {
         for (Replica leader : all()) {
             long member = leader.memberOn(hostId);
@@ -151,7 +161,7 @@ public final class Leaders {
         }
     }
 
-    /** Lets leaders record the store incarnation of new members, which are not invited before that. */
+    /** Lets leaders record the store incarnation of new members. A new member is invited only after that. */
     public void recordStores(PeerIncarnations peers) {
         all().forEach(leader -> recordStores(leader, peers));
     }
@@ -188,7 +198,8 @@ public final class Leaders {
                     TimeUnit.NANOSECONDS.toMillis(stallNs));
         }
         for (Replica leader : all()) {
-            // A voter that has restarted cannot be heard before the stalled store has recorded that.
+            // A restarted voter counts as a successor too: its messages are dropped until the stalled store records
+            // its restart.
             if (stallNs > STEP_DOWN_NS + 2 * leader.electionTimeoutNs()
                     && (successor(leader, now) != 0
                             || leader.raft().membership().voters().values().stream()
@@ -198,7 +209,7 @@ public final class Leaders {
         }
     }
 
-    /** Starts transfers for the leaders that have a responsive successor. Returns whether any has one. */
+    /** Starts transfers for the leaders that have a responsive successor. Returns whether there is any such leader. */
     private boolean transferLeaderships(long now) {
         boolean inProgress = false;
         int remaining = HANDOVER_FACTOR * pacedRounds;

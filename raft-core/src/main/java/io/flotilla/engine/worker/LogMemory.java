@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Bounds the heap that log entries take on one step worker, apart from a leader's proposals, which have their own limit.
  * Owned by the step worker, except where a method names the log reader.
  *
- * <p>Above half of the limit, a replica that holds more than its share evicts what the log store has. Above the limit, it
+ * <p>Above half of the limit, a replica that holds more than its share evicts the entries that are already in the log store. Above the limit, it
  * ignores new entries beyond its share as if the network had lost them, and reads from the log store wait. Neither affects
  * safety. Both let one request through per {@link #PROGRESS_NS}, so that memory which is never freed stops no group.
  *
@@ -28,11 +28,14 @@ public final class LogMemory {
     /** The sum of {@code Replica.countedBytes} over the awake replicas. */
     private long heldBytes;
 
-    /** The sum of {@code Replica.shareBytes}. It needs its own bound, because earlier shares were larger if replicas wake. */
+    /**
+     * The sum of {@code Replica.shareBytes}. It is bounded separately, because a share shrinks as replicas wake, and
+     * earlier replicas may still hold larger shares.
+     */
     private long shareBytes;
 
     private volatile long publishedBytes;
-    /** The entries that the log reader has read, until they count in {@link #publishedBytes}. */
+    /** The bytes that the log reader has read, and that {@link #publishedBytes} does not include yet. */
     private final AtomicLong readBytes = new AtomicLong();
 
     private long deliveredBytes;
@@ -41,7 +44,7 @@ public final class LogMemory {
 
     private @Nullable Replica accepted;
     private long acceptedIndex;
-    /** Owned by the log reader. */
+    /** The time of the last read. Owned by the log reader. */
     private long readNs;
 
     LogMemory(long limitBytes, long nowNs) {
@@ -72,7 +75,7 @@ public final class LogMemory {
         }
     }
 
-    /** The replica is suspended or gone. */
+    /** Stops counting the entries of a replica that is suspended or removed. */
     void onInactive(Replica replica) {
         accepted = replica.equals(accepted) ? null : accepted;
         count(replica, 0);
@@ -120,7 +123,7 @@ public final class LogMemory {
         return true;
     }
 
-    /** Whether the last message that was accepted above the limit is not durable yet. Another would only use more memory. */
+    /** Whether the last message that was accepted above the limit is not durable yet. Accepting another message would only use more memory. */
     private boolean isWaitingForTheStore() {
         Replica last = accepted;
         return last != null
@@ -145,7 +148,7 @@ public final class LogMemory {
         deliveredBytes += bytesOf(blocks);
     }
 
-    /** Shows the count to the log reader. Call when all replicas have been processed. */
+    /** Publishes {@link #heldBytes} to the log reader. Call when all replicas have been processed. */
     void publish() {
         if (publishedBytes != heldBytes) {
             publishedBytes = heldBytes;
@@ -156,7 +159,7 @@ public final class LogMemory {
         }
     }
 
-    /** The entries that were read and have not reached their replica. */
+    /** The bytes of the entries that were read and have not reached their replica. */
     long readBytes() {
         return readBytes.get();
     }

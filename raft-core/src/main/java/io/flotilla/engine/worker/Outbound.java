@@ -30,7 +30,7 @@ public final class Outbound {
         final FrameWriter responses = new FrameWriter();
         final FrameWriter host = new FrameWriter();
 
-        /** The last frame was dropped, which has been reported. */
+        /** Whether the last frame was dropped. Only the first of consecutive drops is reported. */
         boolean isDropping;
 
         Lane(String hostId) {
@@ -55,8 +55,7 @@ public final class Outbound {
     private boolean flushWanted;
 
     /**
-     * The worker's thread during an iteration, otherwise null. It need not be volatile: no other thread can read
-     * itself here.
+     * The worker's thread during an iteration, otherwise null. It need not be volatile: a stale value never equals the reading thread, unless that is the worker.
      */
     private @Nullable Thread writing;
 
@@ -90,7 +89,7 @@ public final class Outbound {
             finishRequests(lane);
             lane.requests.add(request);
         }
-        if (!(request instanceof HostRequest.Sleep || request instanceof HostRequest.Echo)) { // not forwarded requests
+        if (!(request instanceof HostRequest.Sleep || request instanceof HostRequest.Echo)) { // these two are not forwarded requests, so a drop is not reported
             lane.requestIds.addLong(request.requestId());
         }
     }

@@ -11,7 +11,7 @@ import java.util.ArrayDeque;
 import org.agrona.collections.Hashing;
 
 /**
- * One timer per replica, set to the earliest of its deadlines, so that time costs only what expires. Owned by the step
+ * One timer per replica, set to the earliest of its deadlines, so that the cost depends only on the number of timers that fire. Owned by the step
  * worker.
  *
  * <p>Most deadlines are postponed or cancelled before they pass. The timer is not moved for that; it rechecks them when it
@@ -21,7 +21,10 @@ final class ReplicaTimers {
     private static final LocalInput TICK = new LocalInput.Tick();
     private static final LocalInput COMMIT_DUE = new LocalInput.CommitDue();
 
-    /** Protocol deadlines that are further away than this many heartbeat intervals are rechecked together at one. */
+    /**
+     * A deadline more than this many heartbeat intervals away is rounded down to a heartbeat, so that timers fire
+     * together.
+     */
     private static final int FAR_BEATS = 2;
 
     /** A message without an answer for this many heartbeat intervals may be lost. */
@@ -30,12 +33,12 @@ final class ReplicaTimers {
     /** How long a commit index waits for an append to carry it, on a worker without load. */
     private static final long COMMIT_DELAY_NS = 2_000_000L;
 
-    /** It waits this much longer for each group in progress, because the next append takes longer too. */
+    /** The commit delay grows by this much for each group in progress, because the next append takes longer too. */
     private static final long COMMIT_DELAY_PER_GROUP_NS = 250_000L;
 
     /**
-     * A long iteration stops protocol time. The timers that wait for it would then fire again in the next iteration, and
-     * make that one long too.
+     * Limits the timers that fire in one iteration. A long iteration stops protocol time, so timers with a protocol
+     * deadline would fire again in the next iteration, and make that iteration long too.
      */
     private static final int TIMERS_PER_ITERATION = 2048;
 
@@ -53,7 +56,7 @@ final class ReplicaTimers {
         this.wheel = new TimerWheel(timers.nowNs());
     }
 
-    /** The number of timers, without those that suspended replicas keep for their callers. */
+    /** The number of timers, excluding the timers for requests that wait at suspended replicas. */
     int count() {
         return wheel.count() - suspendedTimers;
     }
@@ -83,7 +86,10 @@ final class ReplicaTimers {
         return Math.min(COMMIT_DELAY_NS + loadNs, replica.electionTimeoutNs());
     }
 
-    /** A few replicas are maintained together with the periodic tasks. Many are spread evenly over their interval. */
+    /**
+     * The time of the next maintenance. If few replicas are awake, it coincides with the periodic tasks; otherwise the
+     * replicas are spread evenly over the interval.
+     */
     private long nextMaintenanceNs(Replica replica, long afterNs) {
         int periods = groups.maintenancePeriods();
         if (periods == 1) {
@@ -94,7 +100,7 @@ final class ReplicaTimers {
         return afterNs + intervalNs - Math.floorMod(afterNs - phaseNs, intervalNs);
     }
 
-    /** The replica is suspended or gone. Only its callers keep a timer. */
+    /** Cancels the deadlines of a suspended or removed replica, except those of its pending requests. */
     void onInactive(Replica replica) {
         disarm(replica);
         replica.commitDueNs = Long.MAX_VALUE;
@@ -102,7 +108,7 @@ final class ReplicaTimers {
         if (replica.callers().isEmpty()) {
             replica.callersDueNs = Long.MAX_VALUE;
         } else if (!replica.isActive()) {
-            replica.callersDueNs = timers.nowNs(); // they are about to be answered, which ends the timer
+            replica.callersDueNs = timers.nowNs(); // fire at once: the requests of an inactive replica are about to fail
         }
         arm(replica);
     }
@@ -135,7 +141,7 @@ final class ReplicaTimers {
         return replica.isActive() && replica.sleep().isAwake();
     }
 
-    /** The protocol time at which a message of this leader may be lost. */
+    /** The protocol time at which this leader's oldest unanswered message is suspected to be lost. */
     private long answerDueNs(Replica replica) {
         long sinceNs = replica.raft().unansweredSinceNs();
         return sinceNs == Long.MAX_VALUE || replica.isListed(WorkList.SUSPECTED_LOSS)
@@ -195,7 +201,10 @@ final class ReplicaTimers {
         arm(replica);
     }
 
-    /** Also for a replica that has stopped: its last task may hang, and callers wait for that. */
+    /**
+     * Checks the deadlines of pending requests. Also runs for a stopped replica, whose requests may be waiting for a
+     * last task that hangs.
+     */
     private void checkCallers(Replica replica) {
         long nowNs = timers.nowNs();
         long protocolNowNs = timers.protocolNowNs();

@@ -12,19 +12,19 @@ import org.jspecify.annotations.Nullable;
  * The requests that wait for their admission. Owned by the step worker.
  *
  * <p>The requests of one group form a batch and keep their order. Batches are admitted whole, oldest first.
- * The longer the backlog, the cheaper each request becomes.
+ * A longer backlog forms larger batches, which lowers the cost per request.
  */
 final class RequestBacklog {
     private record Batch(long groupId, long sinceNs, ArrayDeque<Request> requests) {}
 
     private final ArrayDeque<Batch> batches = new ArrayDeque<>();
-    /** The batches that have not begun. */
+    /** The batches from which no request has been taken yet. */
     private final Long2ObjectHashMap<Batch> byGroup = new Long2ObjectHashMap<>();
 
     private boolean inBatch;
     private int size;
 
-    /** No request has an earlier deadline. */
+    /** A lower bound on the deadlines of the waiting requests. */
     private long earliestDeadlineNs = Long.MAX_VALUE;
 
     int size() {

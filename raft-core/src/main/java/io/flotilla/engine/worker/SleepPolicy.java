@@ -27,7 +27,10 @@ public interface SleepPolicy {
     /** A supporting member has not answered a leader for a while. */
     default void onUnanswered(Replica leader) {}
 
-    /** Whether the next round of a leader may wait, because its last one may still be queued on the way to its members. */
+    /**
+     * Whether a leader may delay its next heartbeat round, because the previous round may still be queued on the way
+     * to its members.
+     */
     default boolean mayDelayRound(Replica leader) {
         return false;
     }

@@ -22,7 +22,7 @@ public final class StartingReplicas {
     /** Groups whose replica installs a snapshot. */
     public final Set<Long> installing = new TreeSet<>();
 
-    /** The start that has not led to an active replica yet, or never will; null if the group has none. */
+    /** Returns the group's start that is waiting, bootstrapping or quarantined; null if there is none. */
     public Control.@Nullable Start find(long groupId) {
         Control.Start start = waiting.get(groupId);
         start = start != null ? start : bootstrapping.get(groupId);

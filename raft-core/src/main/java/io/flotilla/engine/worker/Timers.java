@@ -6,7 +6,7 @@ import io.flotilla.replica.Replica;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The clocks of a step worker, and its periodic tasks. None of those visits every replica: each replica has its own timer
+ * The clocks of a step worker, and its periodic tasks. No task visits every replica: each replica has its own timer
  * in {@link ReplicaTimers}. Owned by the step worker.
  *
  * <p>Protocol time stops while the worker is stalled. If an iteration runs more than {@link #STALL_NS} late, all election
@@ -106,7 +106,9 @@ public final class Timers {
         return protocolNowNs;
     }
 
-    /** When a protocol time is reached unless the worker stalls again. Keeps {@code Long.MAX_VALUE}. */
+    /**
+     * Converts a protocol time to clock time, assuming no further stall. {@code Long.MAX_VALUE} is returned unchanged.
+     */
     public long toClockNs(long protocolNs) {
         return protocolNs == Long.MAX_VALUE ? protocolNs : protocolNs + lostNs;
     }
@@ -184,7 +186,7 @@ public final class Timers {
         return fired;
     }
 
-    /** The last heartbeat interval that begins at or before {@code timeNs}. */
+    /** The start of the heartbeat interval that contains {@code timeNs}. */
     long beatBefore(long timeNs) {
         return timeNs - Math.floorMod(timeNs - startNs, heartbeatPeriodNs);
     }

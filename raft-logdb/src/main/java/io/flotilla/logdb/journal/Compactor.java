@@ -20,7 +20,7 @@ public final class Compactor {
      * Compaction settings.
      *
      * @param spareBytes garbage that is always tolerated, even in the smallest store
-     * @param budgetBytes the live bytes that a transaction with a small batch relocates
+     * @param budgetBytes the live bytes that compaction may move per transaction; a large write batch raises this limit
      */
     public record Effort(long spareBytes, int budgetBytes) {
         public static final Effort DEFAULT = new Effort(24 << 20, 128 * 1024);

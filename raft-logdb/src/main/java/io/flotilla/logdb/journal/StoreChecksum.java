@@ -37,7 +37,8 @@ final class StoreChecksum {
     }
 
     /**
-     * Adds a value. {@code number} identifies it within its kind: a chunk's sequence, or any other value's checksum.
+     * Adds a stored value to the checksum. {@code number} stands for the value: the sequence number if the value is a
+     * chunk, and otherwise the value's own checksum.
      */
     void add(byte kind, long number) {
         next += mix(kind, number);
