@@ -5,7 +5,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Pauses for hosts at which something has failed. A pause doubles if the failure recurs soon after it. */
+/**
+ * Tracks, for each host, a pause after a failed operation. The pause doubles if the host fails again soon after it
+ * ends.
+ */
 public final class Backoff {
     private record Pause(long untilNs, long lengthNs, String reason) {}
 

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 /** The client's side of a session: its window of sequence numbers. Thread safe. */
 final class ClientSession implements Session {
     private static final byte DONE = 0;
-    /** Prepared and not in flight. Its result stays cached, but it does not stop the window from moving on. */
+    /**
+     * The state of a prepared command that is not in flight. Its result stays cached, but it does not stop the window
+     * from advancing.
+     */
     private static final byte REPEATABLE = 1;
 
     private static final byte IN_FLIGHT = 2;
@@ -27,7 +30,7 @@ final class ClientSession implements Session {
     private final long groupId;
     private final long id;
     private final long token;
-    /** A ring with the state of each sequence number in {@code [lowest, next)}. Guards itself and those two. */
+    /** A ring with the state of each sequence number in {@code [lowest, next)}. Its monitor guards the ring, {@link #lowest} and {@link #next}. */
     private final byte[] states = new byte[Limits.SESSION_WINDOW];
 
     private long lowest = 1;

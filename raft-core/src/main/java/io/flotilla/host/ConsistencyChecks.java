@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * proposes a {@linkplain Markers marker} with that token, and collects the hashes. Thread safe.
  */
 public final class ConsistencyChecks {
-    /** Request: group id, token and timeout in nanoseconds. */
+    /** The service that registers a check on a replica's host. Request: group id, token and timeout in nanoseconds. */
     private static final String EXPECT = "flotilla.check.expect";
-    /** Request: token. Answer: log index, then the hash. */
+    /** The service that returns a replica's hash. Request: token. Answer: log index, then the hash. */
     private static final String COLLECT = "flotilla.check.collect";
 
     private static final long EXPECT_NS = 2_000_000_000L;
@@ -41,7 +41,7 @@ public final class ConsistencyChecks {
     private final RequestIntake requests;
     private final GroupCalls calls;
     private final HostCalls hosts;
-    /** By token. Guarded by {@code this}. */
+    /** The checks in progress on this host, by token. Guarded by {@code this}. */
     private final Map<Long, Probe> probes = new TreeMap<>();
 
     public ConsistencyChecks(Engine engine, RequestIntake requests, GroupCalls calls, HostCalls hosts) {
@@ -154,7 +154,10 @@ public final class ConsistencyChecks {
         private final CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
 
         private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        /** No thread could take the hash, so it is only asked to release its view. */
+        /**
+         * Whether no thread could accept the hash task. The task then runs as cancelled, only to release its view of
+         * the state.
+         */
         private volatile boolean refused;
 
         Probe(ReplicaHandle replica, long deadlineNs) {
@@ -178,14 +181,17 @@ public final class ConsistencyChecks {
             }
             Runnable task = machine.prepareHash(() -> prepare(index));
             if (task == null) {
-                answer.completeExceptionally(cancelled()); // unless the lookup has answered
+                answer.completeExceptionally(cancelled()); // no effect if the lookup has already answered
             } else if (!engine.runHash(task)) {
                 refused = true;
                 task.run();
             }
         }
 
-        /** Asks the state machine. Returns the background work, or null if the probe is answered. */
+        /**
+         * Queries the state machine for its hash. Returns the background work, or null if {@link #answer} is already
+         * complete.
+         */
         private @Nullable Runnable prepare(long index) {
             try {
                 Object state = machine.lookup(StateHash.QUERY);

@@ -55,7 +55,8 @@ public final class GroupCallServer {
                     groupId); // this replica was removed, so the caller tries the next leader
         }
         if (failure instanceof FlotillaException.LeadershipLost && failure.outcome() == Outcome.NOT_APPLIED) {
-            // A failed transfer. The caller's host would repeat it, and each attempt blocks writes.
+            // Reports a failed transfer as Unavailable. Otherwise the caller's host would retry, and each attempt
+            // blocks writes.
             return new FlotillaException.Unavailable(Outcome.NOT_APPLIED, String.valueOf(failure.getMessage()), null);
         }
         return failure;

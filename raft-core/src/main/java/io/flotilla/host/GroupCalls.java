@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupCalls {
     private final RequestIntake requests;
     private final ReplicaRegistry replicas;
-    /** Guards itself. */
+    /** The source of random tokens. Guarded by its own monitor. */
     private final RandomSource tokens;
 
     public GroupCalls(RequestIntake requests, ReplicaRegistry replicas, long seed) {
@@ -139,7 +139,10 @@ public final class GroupCalls {
                 : once(groupId, new GroupCall.Transfer(0, hostId), timeout);
     }
 
-    /** A transfer for balancing. It blocks no writes for a target that does not answer the leader. */
+    /**
+     * Transfers leadership for balancing, but only if the target answers the leader. An unresponsive target thus
+     * blocks no writes.
+     */
     public CompletableFuture<@Nullable Void> transferIfResponsive(long groupId, String hostId, Duration timeout) {
         return once(groupId, new GroupCall.Transfer(GroupCall.Transfer.IF_RESPONSIVE, hostId), timeout);
     }

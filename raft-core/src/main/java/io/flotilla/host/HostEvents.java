@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 /** Passes the engine's events to the parts of the host, which are built after the engine. Thread safe. */
 public final class HostEvents implements GroupEvents {
     private final boolean hasResolver;
-    /** No event arrives before this is set: no replica is started, and {@link #hasResolver} is false. */
+    /**
+     * No event arrives before this future completes, because until then no replica is started and {@link #hasResolver}
+     * is false.
+     */
     private final CompletableFuture<ReplicaLifecycle> lifecycle = new CompletableFuture<>();
 
     private final CompletableFuture<ReplicaJoins> joins = new CompletableFuture<>();

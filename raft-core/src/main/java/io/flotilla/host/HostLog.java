@@ -25,10 +25,13 @@ public final class HostLog implements HostListener {
     /** Shorter outages, such as elections and restarts, are not logged. */
     private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(3);
 
-    /** The longest that a new replica may wait for its turn without a warning. */
+    /** The longest that a new replica may wait for its paced first election before a warning is logged. */
     private static final long START_NS = TimeUnit.SECONDS.toNanos(60);
 
-    /** A start may pause, and take, this much longer for each replica that waits. */
+    /**
+     * For each waiting replica, the warning about a slow start is postponed: by the first constant if elections have
+     * stopped progressing, and by the second in total.
+     */
     private static final long PAUSE_PER_REPLICA_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
     private static final long START_PER_REPLICA_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -41,7 +44,10 @@ public final class HostLog implements HostListener {
     private final SortedSet<Long> lost = new TreeSet<>();
     private final SortedSet<Long> removed = new TreeSet<>();
     private final SortedSet<Long> restored = new TreeSet<>();
-    /** Since when a group cannot be served here, oldest first, until that is logged. */
+    /**
+     * By group, oldest first: the time since which the group cannot be served here. An entry is removed when it is
+     * logged.
+     */
     private final Map<Long, Long> unserved = new LinkedHashMap<>();
     /** Groups that were logged as unserved, and still are. */
     private final LongHashSet logged = new LongHashSet();

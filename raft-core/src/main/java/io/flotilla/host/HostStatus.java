@@ -15,7 +15,7 @@ public final class HostStatus {
     /** A commit that takes longer is reported as a problem. */
     public static final long SLOW_COMMIT_MS = 2_000;
 
-    /** After this long, leaders transfer their leadership, and the host is not ready. */
+    /** After a commit has stalled for this long, leaders transfer their leadership, and the host is not ready. */
     private static final long STALLED_COMMIT_MS = 5_000;
 
     private static final String OK = "ok";

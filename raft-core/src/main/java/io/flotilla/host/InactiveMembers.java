@@ -30,7 +30,7 @@ public final class InactiveMembers {
 
     private static final long ANSWER_TIMEOUT_NS = 1_000_000_000L;
     private static final long FINISH_NS = 60_000_000_000L;
-    /** How long placement leaves a member to become active. */
+    /** How long placement waits for a member to become active. */
     private static final long GRACE_NS = 30_000_000_000L;
 
     /** When a replica was first and last found inactive. */
@@ -42,7 +42,7 @@ public final class InactiveMembers {
     private final GroupCalls calls;
     private final HostCallRouter hostCalls;
     private final ReplicaCatalog catalog;
-    /** By group id. Guarded by this. */
+    /** The periods of inactivity, by group id. Guarded by {@code this}. */
     private final Map<Long, Period> periods = new TreeMap<>();
 
     public InactiveMembers(
@@ -89,7 +89,10 @@ public final class InactiveMembers {
                 .thenCompose(removed -> calls.change(key.groupId(), edit, until(deadlineNs)));
     }
 
-    /** The removal may have happened, so the replacement goes on after the caller's deadline, like any other change. */
+    /**
+     * Continues the replacement after the caller's deadline, because the member may already be removed. Returns the
+     * error for the caller.
+     */
     private FlotillaException finishLater(ReplicaKey key, String hostId, MembershipEdit edit, FlotillaException cause) {
         var unused = replace(key, hostId, edit, engine.clock().nanoTime() + FINISH_NS);
         return new FlotillaException.DeadlineExceeded(
@@ -109,7 +112,10 @@ public final class InactiveMembers {
         return 0;
     }
 
-    /** A host that does not answer is down, or runs an older release. Its member stays. */
+    /**
+     * Asks a host whether its replica is inactive. Yields false if the host does not answer, because it is down or
+     * runs an older release.
+     */
     private CompletableFuture<Boolean> ask(String hostId, ReplicaKey key, long deadlineNs) {
         byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(key.groupId())
@@ -122,7 +128,10 @@ public final class InactiveMembers {
                 .handle((answer, failure) -> failure == null && answer.length == 1 && answer[0] == 1);
     }
 
-    /** The change is conditional, so that it cannot remove a successor that a concurrent call has added. */
+    /**
+     * Removes the member. The change is conditional on the membership index, so it cannot remove a successor that a
+     * concurrent call has added.
+     */
     private CompletableFuture<Membership> remove(ReplicaKey key, String hostId, long deadlineNs) {
         return calls.membership(key.groupId(), until(deadlineNs)).thenCompose(current -> {
             if (unrecordedMemberOn(current.membership(), hostId) != key.replicaId()) {
@@ -160,7 +169,8 @@ public final class InactiveMembers {
             return true;
         }
         if (catalog.get(groupId) == null) {
-            // A host with its first store is left to the group's creator, which may only be late.
+            // Only a wiped host reports a missing replica as inactive. On other hosts the group's creator may just be
+            // late.
             return wasWiped() && (lifecycle.isLocal(groupId) || !lifecycle.wasEverHere(groupId));
         }
         ReplicaHandle handle = replicas.member(groupId);

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * a host that leads at least two fewer. A balanced cluster therefore moves nothing. Runs on its own thread.
  */
 public final class LeaderBalancer implements EngineAgent {
-    /** Shorter than any interval, so that the counts include the transfers of the previous round. */
+    /**
+     * The interval at which the leader count is announced. It is shorter than any balancing interval, so that the
+     * counts include the previous round's transfers.
+     */
     private static final long ANNOUNCE_NS = 400_000_000L;
 
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
@@ -40,7 +43,10 @@ public final class LeaderBalancer implements EngineAgent {
     private final Backoff failedTargets = new Backoff(Duration.ofSeconds(2), Duration.ofSeconds(60));
     private long announceAtNs;
     private long roundAtNs;
-    /** Rounds start at different groups, so that transfers that keep failing cannot use up every round. */
+    /**
+     * The position in the list of led groups at which the next round continues, so that transfers that keep failing
+     * cannot use up every round.
+     */
     private int offset;
 
     public LeaderBalancer(

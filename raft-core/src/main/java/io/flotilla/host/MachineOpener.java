@@ -50,7 +50,7 @@ public final class MachineOpener {
     }
 
     /**
-     * Blocks; runs user code.
+     * Creates and restores a state machine. Blocks, and runs user code.
      *
      * @param snapshot the newest recorded snapshot; null for none
      * @param stop lets the state machine see that the start was cancelled
@@ -79,8 +79,8 @@ public final class MachineOpener {
     }
 
     /**
-     * An on-disk state machine reports its last command. A snapshot that it has installed may also cover later
-     * internal entries.
+     * Returns the applied index of an on-disk state machine whose last command is at {@code opened}. A snapshot that
+     * it has installed may also cover later internal entries.
      */
     static long appliedIndex(long opened, @Nullable SnapshotRecord snapshot) {
         return snapshot != null && opened >= snapshot.commandIndex() ? Math.max(opened, snapshot.index()) : opened;
@@ -190,7 +190,7 @@ public final class MachineOpener {
         return new FlotillaException.Unavailable(Outcome.NOT_APPLIED, message, cause);
     }
 
-    /** Closes a state machine; what it throws is logged. */
+    /** Closes a state machine, and logs any exception. */
     static void close(ReplicaKey key, AutoCloseable machine) {
         try {
             machine.close();
@@ -199,7 +199,7 @@ public final class MachineOpener {
         }
     }
 
-    /** Closes a replica's state machine now, or when its current call returns. Completes when no call is left in it. */
+    /** Closes a replica's state machine now, or when its current call returns. The future completes when all calls to the state machine have returned. */
     public static CompletableFuture<@Nullable Void> release(ReplicaHandle handle) {
         if (!handle.machine().closeWhenIdle(() -> close(handle.key(), handle.machine()::close))) {
             LOG.warn("{} state machine is still busy; it will be closed when the call returns", handle.key());

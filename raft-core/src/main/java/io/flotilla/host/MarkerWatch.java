@@ -90,7 +90,10 @@ final class MarkerWatch {
         });
     }
 
-    /** Committed entries may wait long for an apply thread that runs a slow update or another group's hash. */
+    /**
+     * Whether the replica has committed entries to apply and is healthy. That counts as progress, because the apply
+     * thread may be busy with a slow update or another group's hash.
+     */
     private boolean isApplying(GroupInfo info) {
         return info.appliedIndex() < info.commitIndex()
                 && !replica.isStuck()

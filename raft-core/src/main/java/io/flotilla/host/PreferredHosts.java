@@ -18,7 +18,10 @@ public final class PreferredHosts implements LongFunction<Set<String>> {
         this.function = function;
     }
 
-    /** Returns settings in which a failure counts as no preference. They are for one thread. */
+    /**
+     * Returns settings that treat an exception from {@code preferredHosts} as no preference. The result is not thread
+     * safe.
+     */
     public static LeaderBalancing guard(LeaderBalancing settings) {
         return settings.withPreferredHosts(new PreferredHosts(settings.preferredHosts()));
     }

@@ -43,7 +43,7 @@ public final class ReplicaCatalog {
     /** What is needed to start one replica. Changed only by the thread that is starting or stopping it. */
     static final class Entry {
         final GroupRecord group;
-        /** Without initial members. */
+        /** The replica's settings, without the initial members. */
         volatile GroupConfig settings;
 
         @Nullable
@@ -75,13 +75,13 @@ public final class ReplicaCatalog {
     }
 
     private final LogDb store;
-    /** The replicas whose cleanup was pending when the host was opened. */
+    /** The deleted replicas whose application state had not been deleted yet when the host was opened. */
     private final List<ReplicaKey> uncleaned = new ArrayList<>();
 
     private final Long2ObjectHashMap<Entry> entries = new Long2ObjectHashMap<>();
     /** By group: the tombstone of the highest replica id that was removed from this host. */
     private final Map<Long, RemovedRecord> removed = new TreeMap<>();
-    /** Thousands of groups have few distinct initial memberships, so consecutive equal ones share one object. */
+    /** The last initial membership, cached so that consecutive groups with equal members share one object. */
     private List<MembershipEntry> lastInitial = List.of();
 
     /** Reads the records of {@code store}, and deletes the snapshot files that none of them names. */
@@ -261,7 +261,7 @@ public final class ReplicaCatalog {
         return tombstone == null ? 0 : tombstone.replicaId();
     }
 
-    /** Whether the tombstone of that group id belongs to the group with {@code groupUid}, and not to an earlier one. */
+    /** Whether the tombstone of that group id belongs to the group with {@code groupUid}, and not to an earlier group with the same id. */
     synchronized boolean wasRemoved(long groupId, long groupUid) {
         RemovedRecord tombstone = removed.get(groupId);
         return tombstone != null && tombstone.groupUid() == groupUid;
@@ -296,7 +296,10 @@ public final class ReplicaCatalog {
         }
     }
 
-    /** The deleted replicas whose cleanup was pending at the opening, unless their group has a new replica here. */
+    /**
+     * The deleted replicas whose cleanup was pending when the host was opened, unless their group has a new replica
+     * here.
+     */
     synchronized List<ReplicaKey> uncleaned() {
         return uncleaned.stream()
                 .filter(key -> !entries.containsKey(key.groupId()))

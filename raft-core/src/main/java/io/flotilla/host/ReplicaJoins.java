@@ -81,7 +81,7 @@ public final class ReplicaJoins {
         }
     }
 
-    /** The leader repeats its invitation, so the join is tried again after a pause. */
+    /** Records a failed join. The leader repeats its invitation, so the join is tried again after a pause. */
     private void onJoinFailed(long groupId, ReplicaSlot slot, FlotillaException cause) {
         synchronized (lifecycle.lock) {
             if (lifecycle.isCancelled(slot)) {

@@ -94,7 +94,7 @@ public final class ReplicaLifecycle {
                     && before.state() != State.STOPPING
                     && imported == null
                     && starter.repeatsInvitation(group)) {
-                return; // the resolver was faster than the group's creator
+                return; // the resolver has already started this replica for an invitation
             }
             if (before != null && (!before.isJoining() || !joins)) {
                 throw occupied(groupId, before);
@@ -135,7 +135,7 @@ public final class ReplicaLifecycle {
         }
     }
 
-    /** Called under the lock. */
+    /** Registers a join that waits for a leader's invitation. Called under the lock. */
     private void awaitInvitation(GroupConfig group, StateMachineFactory factory) {
         ReplicaSlot slot = new ReplicaSlot(factory, group);
         slots.put(group.groupId(), slot);
@@ -281,8 +281,9 @@ public final class ReplicaLifecycle {
             ReplicaSlot slot = slots.get(key.groupId());
             ReplicaHandle handle = replicas.get(key.groupId());
             if (!closed && slot != null && handle != null && handle.key().equals(key)) {
-                // A delayed invitation for a cancelled addition must not use up the join, and an initial member
-                // that was rejected can only join.
+                // If the replica never received an entry, wait for another invitation. It was either started by a
+                // delayed invitation for a cancelled addition, or is a rejected initial member, which can only return
+                // by joining.
                 slot.rejoins = resolver == null
                         && !handle.isDestroyed()
                         && slot.state() != State.STOPPING
@@ -318,7 +319,7 @@ public final class ReplicaLifecycle {
     /** Stops a replica, or cancels its start or join. Completes when its state machine is released. */
     public CompletableFuture<@Nullable Void> stop(long groupId) {
         synchronized (lock) {
-            requireOpen(); // under the lock, so that close either refuses this stop or answers it
+            requireOpen(); // under the lock, so that a concurrent close either refuses this stop or completes it
             ReplicaSlot slot = slots.get(groupId);
             ReplicaHandle handle = replicas.remove(groupId);
             failures.clear(groupId);
@@ -329,7 +330,7 @@ public final class ReplicaLifecycle {
         }
     }
 
-    /** Called under the lock. Idempotent. */
+    /** Stops the slot's replica, releases its state machine and frees the slot. Called under the lock. Idempotent. */
     private CompletableFuture<@Nullable Void> release(long groupId, ReplicaSlot slot, @Nullable ReplicaHandle handle) {
         CompletableFuture<@Nullable Void> earlier = slot.stopped();
         if (earlier != null) {

@@ -30,7 +30,7 @@ final class ReplicaSlot {
     boolean resolved;
     /** The replica failed and its quarantine was lifted, so the next start replaces it. */
     boolean resumed;
-    /** Once the replica is released, the host waits for another invitation. */
+    /** Whether the host waits for another invitation to the group after this replica has been removed and released. */
     boolean rejoins;
 
     private volatile State state;
@@ -45,7 +45,7 @@ final class ReplicaSlot {
         this.state = joinSettings != null ? State.AWAITING_INVITATION : State.OPENING;
     }
 
-    /** Any thread. */
+    /** May be called on any thread. */
     State state() {
         return state;
     }
@@ -83,7 +83,7 @@ final class ReplicaSlot {
         opened = CompletableFuture.completedFuture(null);
     }
 
-    /** Returns to the earlier state if that opening has failed. */
+    /** Returns to the previous state if {@code opening} ended without activating a replica. */
     void endOpening(CompletableFuture<@Nullable Void> opening) {
         if (state == State.OPENING && opened == opening) {
             state = joinSettings != null ? State.AWAITING_INVITATION : State.RUNNING;

@@ -64,7 +64,10 @@ public final class ReplicaStarter {
     private final ReplicaCatalog catalog;
     private final MachineOpener machines;
 
-    /** A replica with an open state machine. Its entry belongs in the catalog once the command is issued. */
+    /**
+     * A replica with an open state machine. The caller adds {@code entry} to the catalog when it submits {@code
+     * command}.
+     */
     record Prepared(ReplicaCatalog.Entry entry, Control.Start command) {}
 
     ReplicaStarter(NodeHostConfig config, Engine engine, ReplicaCatalog catalog) {
@@ -197,7 +200,10 @@ public final class ReplicaStarter {
         }
     }
 
-    /** Whether a start as an initial member asks for nothing but the replica that the group has already invited. */
+    /**
+     * Whether {@code group} has initial members and is compatible with the replica that an invitation has started, so
+     * that starting it again is a no-op.
+     */
     boolean repeatsInvitation(GroupConfig group) {
         ReplicaCatalog.Entry entry = catalog.get(group.groupId());
         return group.founders() != null
@@ -318,7 +324,7 @@ public final class ReplicaStarter {
         }
         StateMachineFactory factory = invitation.witness() ? WitnessMachine.FACTORY : offered;
         SortedMap<Long, Member> members = new TreeMap<>();
-        // The leader's host may have connected with another store before, which no longer counts.
+        // Record the leader's current store, because this host may have pinned an earlier store of the leader's host.
         members.put(
                 invitation.leaderId(),
                 Member.of(invitation.leaderHost(), MemberRole.VOTER).withStore(invitation.leaderStore()));
@@ -358,8 +364,8 @@ public final class ReplicaStarter {
         entry.snapshot = before.snapshot();
         ReplicaMachine machine =
                 machines.open(before.key(), entry.isWitness() ? WitnessMachine.FACTORY : factory, entry.snapshot, stop);
-        // A handle takes from its first membership whether it is a witness, and the installed one may predate this
-        // replica.
+        // A handle learns from its first membership whether it is a witness. The snapshot's membership cannot be used
+        // for that, because it may predate this replica.
         Membership known = entry.isWitness() ? entry.group.initialMembership() : before.membership();
         ReplicaHandle handle =
                 new ReplicaHandle(before.config(), before.groupUid(), before.worker(), known, machine, engine.memory());

@@ -9,9 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The retry policy for a request that is safe to repeat until its deadline. It does not wait itself: each attempt, and
- * each pause between two, is a request in the router. An attempt is a request of its own because one that has timed out may
- * still be in the log.
+ * The retry policy for a request that is safe to repeat until its deadline. This class has no timer: each attempt, and
+ * each pause between attempts, is a request in the router. Every attempt is a new request, because an attempt that has
+ * timed out may still be in the log.
  */
 abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T> implements CallerFuture.Observer<T> {
     /** A leader that is cut off never answers, so an attempt is given up after this time. It doubles each time. */
@@ -90,7 +90,7 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
 
     private boolean isTransient(FlotillaException failure) {
         if (failure instanceof FlotillaException.Busy || failure instanceof FlotillaException.UnknownGroup) {
-            return effect == Effect.POSSIBLE; // otherwise the caller can safely decide for itself
+            return effect == Effect.POSSIBLE; // if no attempt can have had an effect, the caller can safely retry
         }
         if (failure instanceof FlotillaException.Stopped || failure instanceof FlotillaException.Unavailable) {
             return requests.canRoute(groupId);

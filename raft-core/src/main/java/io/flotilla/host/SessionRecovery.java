@@ -25,7 +25,10 @@ public final class SessionRecovery {
         return checkpoint != null && machine.appliedIndex() < checkpoint.commandIndex();
     }
 
-    /** Blocks. Closes the state machine and throws {@link FlotillaException.Unavailable} if it fails. */
+    /**
+     * Restores the session table, and blocks. On failure, closes the state machine and throws {@link
+     * FlotillaException.Unavailable}.
+     */
     static void restore(
             ReplicaKey key, ReplicaMachine machine, @Nullable SessionsRecord recorded, long firstIndex, LogDb store) {
         boolean behind = isBehind(machine, recorded);

@@ -35,7 +35,10 @@ final class SilenceWatch {
         return Futures.relay(call, watch.answer);
     }
 
-    /** If this host is overloaded or closes, the watch ends and the call keeps its own timeout. */
+    /**
+     * Schedules the next probe. If this host is overloaded or closes, the watch ends and the call keeps its own
+     * timeout.
+     */
     private void probeLater() {
         requests.delay(HostRequest.CallHost.WORKER_KEY, PAUSE_NS, (nothing, refusal) -> {
             if (refusal == null && !answer.isDone()) {

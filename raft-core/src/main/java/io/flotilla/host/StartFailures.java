@@ -50,7 +50,10 @@ public final class StartFailures {
         return join.invitedAtNs - join.retryAtNs >= 0;
     }
 
-    /** Whether some invitation was handled recently, which shows that they are not stuck behind long restores. */
+    /**
+     * Whether an invitation was handled recently, which shows that invitations are not queued behind long snapshot
+     * restores.
+     */
     public synchronized boolean handlesInvitations() {
         return clock.nanoTime() - lastInvitationNs < RECENT_NS;
     }
@@ -75,7 +78,7 @@ public final class StartFailures {
         recorded.put(groupId, reason);
     }
 
-    /** The group's replica has started, or is no longer wanted. */
+    /** Forgets the failures of a group whose replica has started or is no longer wanted. */
     synchronized void clear(long groupId) {
         joins.remove(groupId);
         recorded.remove(groupId);

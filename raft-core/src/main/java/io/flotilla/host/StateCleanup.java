@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the application delete the state of deleted replicas. A record in the log store marks each pending cleanup. */
+/**
+ * Calls {@link ReplicaResolver#deleteState} after a replica is deleted, so that the application deletes its data too.
+ * A record in the log store marks each pending call, so that the call is repeated after a restart.
+ */
 final class StateCleanup {
     private static final Logger LOG = LoggerFactory.getLogger(StateCleanup.class);
 

@@ -17,32 +17,44 @@ public final class SleepState {
     }
 
     public Phase phase = Phase.AWAKE;
-    /** Its position in the list of awake replicas. */
+    /** The replica's position in the list of awake replicas. */
     public int position;
-    /** Whether it is in a queue of the election pacer. */
+    /** Whether the replica is in a queue of the election pacer. */
     public boolean queued;
-    /** Whether the pacer has admitted an election for it since it last knew a leader. */
+    /** Whether the pacer has admitted an election for the replica since the replica last knew a leader. */
     public boolean triedElection;
-    /** Whether it has been asked for its vote since it was queued, so that another replica is holding the election. */
+    /**
+     * Whether the replica has received a vote request since it was queued, which shows that another replica is
+     * campaigning.
+     */
     public boolean sawCandidate;
 
-    /** The membership in which it last offered or accepted support or sleep, so that others may rely on it; null if none do. */
+    /**
+     * The membership at the time when the replica last offered or accepted support or sleep. Its members are notified
+     * when that agreement ends. Null if there is no agreement.
+     */
     public @Nullable Membership agreedIn;
 
-    /** The host of the leader whose offer it accepted; empty if it made the offer. Valid while {@link #agreedIn} is set. */
+    /**
+     * The host of the leader whose offer the replica accepted; empty if the replica made the offer. Valid while {@link
+     * #agreedIn} is set.
+     */
     public String agreedWith = "";
 
-    /** The step worker on that host whose pulses it relies on. */
+    /** The leader's step worker, on whose pulses the replica relies. */
     public short leaderWorker;
 
-    /** Whether it woke as a follower and has not heard from its leader since. */
+    /** Whether the replica woke as a follower and has not heard from its leader since. */
     public boolean awaitsLeader;
-    /** Whether it has had a request since it started or woke. */
+    /** Whether the replica has had a request since it started or woke. */
     public boolean used;
-    /** While awake, the protocol time of its start, its waking, or its last request or append; otherwise when it was suspended. */
+    /**
+     * For an awake replica, the protocol time when it last started, woke, or got a request or an append. Otherwise,
+     * the protocol time when it was suspended.
+     */
     public long sinceNs;
 
-    /** Whether it is a leader with nothing to send but heartbeats. */
+    /** Whether the replica is a leader with nothing to send but heartbeats. */
     public boolean quiet;
     /** When the next heartbeat of a quiet leader is due. */
     public long heartbeatDueNs = Long.MIN_VALUE;

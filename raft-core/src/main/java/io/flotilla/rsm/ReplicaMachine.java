@@ -27,8 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: {@link #apply} and {@link #sync} are called by one thread at a time, because the engine has at most
  * one apply task per replica in flight. Any thread may call lookups. One other thread calls {@link #prepareSnapshot}
- * and {@link #saveSnapshot}. The engine applies nothing until the first has returned, and for an {@code IN_MEMORY}
- * state machine, until the second has.
+ * and {@link #saveSnapshot}. The engine applies nothing while {@code prepareSnapshot} runs, and for an {@code IN_MEMORY} state machine, until {@code saveSnapshot} has returned.
  */
 public final class ReplicaMachine {
     /** Receives the results of a batch, in index order. */
@@ -40,7 +39,10 @@ public final class ReplicaMachine {
             return true;
         }
 
-        /** A session command did not run: it has the {@code first} result of a duplicate, or else a {@code failure}. */
+        /**
+         * Reports a session command that did not run: a duplicate gets the {@code first} result, and any other gets a
+         * {@code failure}.
+         */
         default void onSkipped(long index, @Nullable ProposalResult first, @Nullable FlotillaException failure) {}
     }
 
@@ -54,7 +56,7 @@ public final class ReplicaMachine {
     private final StateMachineKind kind;
     private final int maxSessions;
     private final MemoryBudget resultMemory;
-    /** Reused; null until it is needed, and while the replica sleeps. */
+    /** The command view that is reused for each batch; null until it is needed, and while the replica sleeps. */
     private @Nullable BlockCommands reused;
     /** Null until the group uses sessions. */
     private volatile @Nullable SessionFilter sessions;
@@ -147,7 +149,10 @@ public final class ReplicaMachine {
         }
     }
 
-    /** Registers an action for a marker that has not been proposed yet. Any thread. */
+    /**
+     * Registers an action to run when this replica applies the consistency check's log entry (the marker) with {@code
+     * token}. Call before that entry is proposed, on any thread.
+     */
     public synchronized void atMarker(long token, Markers.Action action) {
         Markers awaited = Objects.requireNonNullElseGet(markers, Markers::new);
         awaited.add(token, action);

@@ -45,7 +45,7 @@ public final class AddressBook {
     private record Advertised(String address, long store, long opening) {}
 
     private final String ownHostId;
-    /** A port of 0 is replaced by the bound port on first use. */
+    /** The address that this host advertises. A port of 0 is replaced by the bound port on first use. */
     private volatile String ownAddress;
 
     private final Transport transport;
@@ -59,7 +59,7 @@ public final class AddressBook {
     private final TreeSet<String> ignoredHosts = new TreeSet<>();
 
     private @Nullable Membership lastMembership;
-    /** The addresses that the transport has. No list is empty. */
+    /** The addresses last passed to the transport, by host. No list is empty. */
     private SortedMap<String, List<String>> published = new TreeMap<>();
 
     /**

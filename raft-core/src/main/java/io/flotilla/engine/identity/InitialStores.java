@@ -48,7 +48,10 @@ public final class InitialStores {
         return byGroup.isEmpty() ? 0 : of(groupId).getOrDefault(hostId, 0L);
     }
 
-    /** Binds a new initial member. Returns the record to write with its first entry, or null if it needs none. */
+    /**
+     * Binds each initial member whose host is known to have been wiped to that host's latest store. Returns the record
+     * to write with the new replica's first entry; null if no member is bound.
+     */
     public @Nullable RecordWrite bind(GroupRecord group, KnownStores known) {
         Map<String, Long> stores = new TreeMap<>();
         for (Member member : group.initialMembership().members().values()) {
@@ -68,7 +71,8 @@ public final class InitialStores {
     }
 
     /**
-     * On a replica that has joined: remembers the store from which an initial member is active. It is not persisted.
+     * Remembers the store from which an initial member is active, for a local replica that joined later. This is not
+     * persisted.
      */
     public void learn(long groupId, String hostId, long store) {
         Map<String, Long> stores = new TreeMap<>(of(groupId));
@@ -76,7 +80,7 @@ public final class InitialStores {
         byGroup.put(groupId, stores);
     }
 
-    /** The group's replica was deleted, and its record with it. */
+    /** Forgets the bound stores of a group whose local replica was deleted. */
     public void forget(long groupId) {
         byGroup.remove(groupId);
     }

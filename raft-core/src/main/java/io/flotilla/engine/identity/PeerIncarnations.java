@@ -40,7 +40,7 @@ public final class PeerIncarnations {
 
     /** Hosts that have pinned any store of this host, possibly one from before a wipe. */
     private final Set<String> knownBy = new TreeSet<>();
-    /** Those of them that have pinned a store from before a wipe. */
+    /** The hosts that have pinned a store that this host had before a wipe. */
     private final Set<String> knowFormerStore = new TreeSet<>();
 
     private final PeerLoads loads = new PeerLoads();
@@ -51,7 +51,7 @@ public final class PeerIncarnations {
 
     private final String ownHostId;
     private final long ownIncarnation;
-    /** A cache; null after a change. */
+    /** The cached result of {@link #stores()}; null after a change. */
     private @Nullable KnownStores stores;
 
     public PeerIncarnations(String ownHostId, long ownIncarnation) {
@@ -149,8 +149,7 @@ public final class PeerIncarnations {
     }
 
     /**
-     * The store incarnations that a replica may use. It omits hosts that lack the group's features, which are never
-     * invited, and those of {@link #unconfirmedHosts}, whose stores must not enter a membership. Call on the thread
+     * The store incarnations that a replica may record in its membership. The result omits the hosts that lack the group's features, so that they are never invited, and the {@link #unconfirmedHosts}. Call on the thread
      * that owns {@code raft}.
      */
     public KnownStores storesFor(RaftNode raft, Membership membership) {
@@ -161,7 +160,10 @@ public final class PeerIncarnations {
         return required == 0 ? known : known.without(host -> (featuresOf(host) & required) != required);
     }
 
-    /** As {@link #storesFor}, but a bound member that has acknowledged nothing counts as lost. */
+    /**
+     * As {@link #storesFor}, but reports an initial member as lost if it has a bound store (see {@link InitialStores})
+     * and has acknowledged nothing to this replica.
+     */
     public KnownStores storesWithoutUnconfirmedBindings(RaftNode raft, Membership membership) {
         KnownStores unbound = stores();
         KnownStores known = storesFor(raft, membership);
@@ -178,10 +180,12 @@ public final class PeerIncarnations {
     }
 
     /**
-     * The hosts of the initial members whose present store another initial member may have rejected, and that have
-     * acknowledged nothing to this replica. These are the members that are bound here, and those whose store an earlier
-     * membership change has left unrecorded: this replica may have joined since, and know nothing of their earlier stores.
-     * For the same reason, only a leader that knows which store counts may find the latter lost.
+     * Returns the hosts of the initial members whose current store may have been rejected by another initial member,
+     * and that have acknowledged nothing to this replica.
+     *
+     * <p>There are two cases: the member has a bound store here, or an earlier membership change left its store
+     * unrecorded. In the second case this replica may have joined later, and know nothing of the member's earlier
+     * stores. So only a leader that knows which store counts may treat such a member as lost.
      */
     private Set<String> unconfirmedHosts(RaftNode raft, Membership membership, KnownStores known) {
         boolean changed = hasRecordedStores(membership);

@@ -25,7 +25,7 @@ public final class PeerLoads {
         counts.put(hostId, new Count(leaders, nowNs));
     }
 
-    /** The host has reconnected, possibly as a new process. */
+    /** Forgets the announcements of a host that has reconnected, possibly as a new process. */
     synchronized void forget(String hostId) {
         drainingAtNs.remove(hostId);
         counts.remove(hostId);

@@ -9,7 +9,10 @@ import org.slf4j.LoggerFactory;
 /** The hosts that are refused because they connect with another store than before. Thread safe. */
 public final class RefusedHosts {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedHosts.class);
-    /** A host that is about to rejoin is refused until its replicas start, which is no reason to alert anybody. */
+    /**
+     * A refusal is logged only after this long, because a host that is about to rejoin is refused until its replicas
+     * start.
+     */
     private static final long LOG_AFTER_NS = 3_000_000_000L;
 
     private record Refusal(String message, long sinceNs, boolean logged) {}

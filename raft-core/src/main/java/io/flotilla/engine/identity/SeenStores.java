@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The last observed position of each peer's store. A peer's messages are trusted only after the current opening of its
- * store is persisted here, so that the two hosts cannot both lose the record of it. Thread safe.
+ * store is persisted here, so that this host still knows of that opening if the peer is rolled back. Thread safe.
  */
 public final class SeenStores {
     private static final String PREFIX = "seen/";
@@ -97,7 +97,10 @@ public final class SeenStores {
                 || peer.persisted.isSameOpening(peer.handshakePosition);
     }
 
-    /** Adds the positions that have advanced within a persisted opening. {@link #onSaved} follows. */
+    /**
+     * Adds a record for each peer whose position has advanced within a persisted opening. Call {@link #onSaved} once
+     * the records are durable.
+     */
     public synchronized void addTo(List<RecordWrite> records) {
         peers.forEach((hostId, peer) -> {
             if (peer.latest.isSameOpening(peer.persisted) && !peer.latest.equals(peer.persisted)) {

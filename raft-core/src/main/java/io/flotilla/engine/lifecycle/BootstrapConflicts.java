@@ -53,7 +53,7 @@ public final class BootstrapConflicts {
     public void onConflict(HostMessage.BootstrapConflict other, String fromHost) {
         ReplicaHandle ours = find(other.groupId());
         if (ours == null || ours.groupUid() == other.groupUid()) {
-            return; // in the last case, a stray message caused the report
+            return; // if the uids are equal, a stray message caused the report
         }
         if (!other.isAnswer()) {
             tell(ours, fromHost, true);

@@ -39,7 +39,7 @@ public final class Drainer {
     /** By host: the leaderships that it had when the drain began, plus those it was given since. */
     private final Map<String, Integer> load = new TreeMap<>();
 
-    /** Leaders that wait for their turn. They may be asleep, or fall asleep meanwhile. */
+    /** Leaders whose transfer has not started yet. They may be asleep, or fall asleep meanwhile. */
     private final ArrayDeque<Replica> queued = new ArrayDeque<>();
 
     private boolean draining;
@@ -85,7 +85,10 @@ public final class Drainer {
         return !waiters.isEmpty();
     }
 
-    /** Called about once a second: a draining host can still win an election. */
+    /**
+     * Repeats the announcement and the transfers about once a second, because a draining host can still win an
+     * election.
+     */
     public void repeat() {
         if (draining) {
             announce();
@@ -94,7 +97,10 @@ public final class Drainer {
         }
     }
 
-    /** Called at every deadline check. */
+    /**
+     * Continues the transfers, and answers the callers once the drain is complete or has timed out. Called at every
+     * deadline check.
+     */
     public void poll() {
         if (waiters.isEmpty()) {
             return;
@@ -126,7 +132,7 @@ public final class Drainer {
         });
     }
 
-    /** Gives each leadership to the eligible host with the fewest. Returns whether any transfer is in flight. */
+    /** Gives each leadership to the eligible host with the fewest leaderships. Returns whether any transfer is in flight. */
     private boolean handOver() {
         int inFlight = 0;
         for (int i = 0; i < groups.count(); i++) {
@@ -139,7 +145,7 @@ public final class Drainer {
                 inFlight++;
             }
         }
-        // Then those whose transfer has failed, and those that were elected since.
+        // Once the queue is empty, handle the leaders whose transfer has failed or that were elected since.
         for (Replica leader : queued.isEmpty() ? groups.leaders().all() : List.<Replica>of()) {
             if (leader.raft().isTransferring()) {
                 continue;
@@ -153,7 +159,7 @@ public final class Drainer {
         return inFlight > 0 || !queued.isEmpty();
     }
 
-    /** Queues the leaders that fell asleep after a failed transfer, or while no host could take them. Returns whether any waits. */
+    /** Queues the leaders that fell asleep after a failed transfer, or while no host could take them. Returns whether any leader is queued. */
     private boolean queueSleepingLeaders() {
         if (queued.isEmpty() && groups.suspended() > 0) {
             Map<String, ConnectionInfo> connections = peers.transport().connections();

@@ -55,7 +55,8 @@ public final class InitialMemberChecks {
         if (replica.isFrom(message, batch.fromHost, batch.fromStore, counts)) {
             return true;
         }
-        // A replica that has joined cannot know the bindings. It relies on 2: the sender is active, so it was accepted.
+        // A replica that joined later cannot know the bound stores. It relies on point 2 of the class comment: the
+        // sender is active, so its store was accepted.
         boolean accepted = bound == 0
                 && !counts
                 && replica.isFrom(message, batch.fromHost, batch.fromStore, true)
@@ -112,7 +113,8 @@ public final class InitialMemberChecks {
             answer(query, host, Verdict.REJECTED, null);
             return;
         }
-        // A member of an import is left to its own import: a bootstrap entry could pass for the imported log.
+        // An imported group's member must be started by its own import: a bootstrap entry could be mistaken for the
+        // imported log.
         boolean mayStart = replica != null && !origin.imported();
         answer(query, host, Verdict.ACCEPTED, mayStart && !query.started() ? initial : null);
     }

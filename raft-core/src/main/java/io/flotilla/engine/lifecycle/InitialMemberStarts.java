@@ -21,8 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks peers about the initial members on this host that are not active, and acts on the answers. A replica that waits
- * becomes active, or is deleted if it never can; it has neither voted nor acknowledged anything. A replica that the
+ * Asks peers about the initial members on this host that are not active, and acts on the answers. A waiting replica becomes active, or is deleted if it never can. Deleting it is safe, because it has neither voted nor acknowledged anything. A replica that the
  * group's creator never started is started like any initial member. {@link InitialMemberChecks} has the safety argument.
  * Owned by the step worker.
  */
@@ -122,7 +121,10 @@ public final class InitialMemberStarts {
         });
     }
 
-    /** The other initial members may be gone, and then only the present members can say that a replica waits in vain. */
+    /**
+     * Queries all connected hosts for some of the waiting replicas. The other initial members may be gone, and then
+     * only the current members can tell a replica that it will never be accepted.
+     */
     private void broadcast() {
         int count = Math.min(BROADCASTS_PER_ROUND, lifecycle.waitingGroups().size());
         if (count == 0) {
@@ -196,7 +198,10 @@ public final class InitialMemberStarts {
         }
     }
 
-    /** A replica that waits gives way if its group has added this store under a later id. Older peers say no more. */
+    /**
+     * Handles an invitation. A waiting replica is deleted if its group has added this store under a higher replica id,
+     * because peers on an older release send no other rejection.
+     */
     public void onInvitation(Invitation invitation, long store) {
         ReplicaHandle handle = waiting(invitation.groupId(), invitation.groupUid());
         if (handle != null

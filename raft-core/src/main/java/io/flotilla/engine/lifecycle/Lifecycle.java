@@ -130,7 +130,7 @@ public final class Lifecycle {
         return start == null ? null : start.handle();
     }
 
-    /** This host waits to become a member of the group. */
+    /** Records that this host waits for an invitation to the group. */
     public void expect(long groupId) {
         starting.joining.add(groupId);
         invited.remove(groupId);
@@ -157,7 +157,7 @@ public final class Lifecycle {
         }
     }
 
-    /** The host did not act on an invitation. */
+    /** Lets the group's next invitation be reported, because the host did not act on the last one. */
     public void onDeclined(long groupId) {
         invited.remove(groupId);
     }
@@ -348,7 +348,10 @@ public final class Lifecycle {
         add(temporary);
     }
 
-    /** The state machine has restored the snapshot. Its replica replaces the temporary one, and continues that log. */
+    /**
+     * Replaces the temporary replica once the state machine has restored the snapshot. The new replica continues the
+     * temporary replica's log.
+     */
     private void replaceInstallingReplica(Control.Start start) {
         long groupId = start.handle().config().groupId();
         Replica temporary = installs.end(groupId);

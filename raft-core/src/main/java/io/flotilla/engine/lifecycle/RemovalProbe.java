@@ -24,17 +24,24 @@ public final class RemovalProbe {
         this.outbound = outbound;
     }
 
-    /** Asks about a replica that had no leader at the previous call either. Call every few seconds. */
+    /**
+     * Asks the peers whether a replica was removed, if it has had no leader at this call and the previous one. Call
+     * every few seconds.
+     */
     public void check(Replica replica) {
         boolean leaderless = replica.raft().leaderId() == 0;
         boolean changed = replica.setListed(WorkList.LEADERLESS, leaderless);
-        // A replica that takes turns with others in the election pacer is seldom awake at two checks in a row.
+        // After an admitted election, ask at once: a replica that the pacer parks is seldom awake at two checks in a
+        // row.
         if (leaderless && (replica.sleep().triedElection || (!changed && !awaitsFirstElection(replica)))) {
             ask(replica);
         }
     }
 
-    /** After a start of many groups, queries from all of them would delay their elections. */
+    /**
+     * Whether the replica is one of many that wait for their first election. These send no queries, which would delay
+     * the elections.
+     */
     private boolean awaitsFirstElection(Replica replica) {
         return groups.areManyAwake()
                 && !replica.sleep().used
@@ -55,7 +62,8 @@ public final class RemovalProbe {
     /** A peer asks whether its replica was removed. */
     public void onQuery(HostMessage.RemovalQuery orphan, String fromHost) {
         Replica replica = groups.find(orphan.groupId(), orphan.groupUid());
-        // Any other query must not wake the replica: one that waits for its election would then send queries too.
+        // Wake the replica only if the sender was removed. A parked replica that is woken would send queries of its
+        // own.
         if (replica != null && replica.failure() == null && replica.raft().isRemoved(orphan.replicaId())) {
             groups.guarded(replica, (r, now) -> r.onRemovalQuery(orphan.replicaId(), fromHost, now));
             groups.touch(replica);

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Replaces replicas by tombstones, and answers for destroyed groups. Owned by the step worker. */
+/** Replaces replicas by tombstones, and tells peers about destroyed groups. Owned by the step worker. */
 public final class ReplicaDeletion {
     private final PendingWrites writes;
     private final SnapshotScheduler saves;

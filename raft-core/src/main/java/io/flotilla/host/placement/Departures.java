@@ -46,7 +46,10 @@ final class Departures {
         }
     }
 
-    /** Only a group's leader can show that a host that does not report its replica is not needed. */
+    /**
+     * Returns why a group may still need a replica that this host has not reported; null if no group can. Only a
+     * group's leader can rule that out.
+     */
     private static @Nullable String mayHoldAGroup(PlacementConfig config, ClusterView.Host host, Set<Long> led) {
         if (!host.up()) {
             long unknown =
@@ -71,7 +74,7 @@ final class Departures {
         return droppable;
     }
 
-    /** By host: why it stays although no known membership includes it. */
+    /** By leaving host: why the host cannot be dropped, although no known membership includes it. */
     SortedMap<String, String> kept() {
         return kept;
     }

@@ -36,7 +36,7 @@ public final class HostPlacement implements Placement {
     private final PlacementContext host;
     private final String self;
     private volatile @Nullable PlacementConfig cached;
-    /** Another host has shown a different version. */
+    /** Whether the driver's last poll carried a configuration version other than the cached one. */
     private volatile boolean outdated;
 
     private volatile long polledNs;
@@ -154,7 +154,10 @@ public final class HostPlacement implements Placement {
         return observe(0, timeout);
     }
 
-    /** The driver passes its configuration version, so that hosts notice when theirs is out of date. */
+    /**
+     * Polls all hosts. The driver passes its configuration version, so that a host notices when its own copy is out of
+     * date.
+     */
     CompletableFuture<ClusterView> observe(long version, Duration timeout) {
         PlacementConfig known = cached;
         Set<String> hosts =
@@ -197,7 +200,10 @@ public final class HostPlacement implements Placement {
         return known == null ? 0 : known.version();
     }
 
-    /** An older version is accepted only if nothing was learned during the read: the metadata group was then repaired. */
+    /**
+     * Caches and persists a configuration. An older version is accepted only if the cache did not change during the
+     * read, which means that the metadata group was repaired.
+     */
     private synchronized void learn(PlacementConfig config, long versionBefore) {
         if ((config.version() > version() || versionBefore == version()) && !config.equals(cached)) {
             cached = config;

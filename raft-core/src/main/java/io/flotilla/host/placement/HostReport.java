@@ -26,9 +26,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What one host reports about its replicas. It is fetched in pages, each a flag, then rows that start with a 1, then a 0
- * and whether more pages follow. The last page ends with the host's problems. Release 0.3 neither writes nor
- * reads that part.
+ * What one host reports about its replicas. The report is fetched in pages. A page has the {@link #acceptsLeaders}
+ * flag, then rows that each start with the byte 1, then the byte 0, and a flag for whether more pages follow. The last
+ * page ends with the host's problems, which release 0.3 neither writes nor reads.
  */
 final class HostReport {
     private static final int PAGE_BYTES = 512 << 10;
@@ -49,19 +49,22 @@ final class HostReport {
             long appliedIndex,
             List<Peer> members) {}
 
-    /** By group id. */
+    /** The host's replicas, by group id. */
     final TreeMap<Long, Row> rows = new TreeMap<>();
 
     boolean acceptsLeaders;
     final List<Long> stoppedGroups = new ArrayList<>();
     /** By group id: why a leader here cannot take the snapshot that a new member may need. */
     final Map<Long, String> snapshotProblems = new TreeMap<>();
-    /** What keeps all its replicas from making progress; empty if nothing does. */
+    /** The log store problem that blocks all replicas of the host; empty if there is none. */
     String storeProblem = "";
 
-    /** By group id. Empty for a replica that is not running yet, but whose state machine is being opened. */
+    /**
+     * By group id: the problem of the host's replica. The text is empty while the replica's state machine is still
+     * being opened.
+     */
     private final Map<Long, String> problems = new TreeMap<>();
-    /** Whether a missing replica is known not to be starting. */
+    /** Whether {@link #problems} is complete, so that a replica that is not reported is known not to be starting. */
     private boolean listsAllProblems;
 
     /** Encodes the replicas from {@code firstGroup} on, as many as fit a page. */

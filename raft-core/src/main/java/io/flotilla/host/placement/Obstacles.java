@@ -37,7 +37,7 @@ final class Obstacles {
     private final Map<String, Long> downSinceNs = new TreeMap<>();
     private Map<Member, Long> blockedSinceNs = new TreeMap<>(ORDER);
 
-    /** The blocked members whose host has been paused for them. */
+    /** The blocked members that have already caused a pause of their host. */
     private final Set<Member> blamed = new TreeSet<>(ORDER);
     /** By group id: when a new member last failed to join. */
     private final Map<Long, Long> failedAtNs = new TreeMap<>();
@@ -82,7 +82,8 @@ final class Obstacles {
                 blocked.put(member, sinceNs);
                 blockedFor = Duration.ofNanos(nowNs - sinceNs);
             } else if (knownSinceNs != null && replica.state() == null) {
-                // A host reports no problem while it handles another invitation, which may fail too.
+                // Keep the member blocked: its host reports no problem while it handles another invitation, which may
+                // fail too.
                 blocked.put(member, knownSinceNs);
             }
             members.add(new ClusterView.Replica(
@@ -119,7 +120,10 @@ final class Obstacles {
         }
     }
 
-    /** Puts new moves of groups that failed to join last, the latest failure at the end, so that they starve no others. */
+    /**
+     * Sorts the moves so that groups whose new member failed to join come last and cannot starve the others. The most
+     * recent failure is at the end. Groups that are already moving are not postponed.
+     */
     List<Move> order(List<Move> moves, ClusterView view, long nowNs) {
         if (failedAtNs.isEmpty()) {
             return moves;
@@ -132,7 +136,7 @@ final class Obstacles {
                 .toList();
     }
 
-    /** A transfer blocks its group's writes while it lasts, so one that has failed is not repeated at once. */
+    /** Pauses leadership transfers to a host after one has failed, because each attempt blocks the group's writes. */
     void onTransferFailed(String hostId, long nowNs) {
         leaders.onFailure(hostId, "", nowNs);
     }
@@ -171,7 +175,10 @@ final class Obstacles {
         return margin > 0 ? null : "the new voters have no majority; " + missing;
     }
 
-    /** The host of a working voter, one that stays if possible; null if there is none or the leader is not blocked. */
+    /**
+     * If the group's leader is blocked, returns the host of a healthy voter, preferably one that stays in the group;
+     * otherwise null.
+     */
     static @Nullable String successorOfBlockedLeader(ClusterView.Group group, ClusterView view) {
         if (group.replicas().stream()
                 .noneMatch(replica -> replica.state() == ReplicaRole.LEADER && ofReplica(replica, view) != null)) {

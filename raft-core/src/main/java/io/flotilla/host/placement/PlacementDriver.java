@@ -28,8 +28,7 @@ import org.slf4j.LoggerFactory;
  * Carries out the planner's moves while this host leads the metadata group. Runs on its own thread.
  *
  * <p>A round observes the memberships first and then reads the configuration linearizably. Each move is conditional on
- * the observed membership index. If a successor has changed the group since, the move fails; if it did so before, the
- * configuration is at least as new as the successor's. So a deposed driver cannot undo its successor's work. A move
+ * the observed membership index. If a later driver has changed the group since the observation, the move fails. If it changed the group before, this driver reads a configuration at least as new as the one that the later driver used. So a deposed driver cannot undo its successor's work. A move
  * that has begun is recorded in the group's own membership, and continues without any driver.
  */
 final class PlacementDriver implements EngineAgent {
@@ -37,7 +36,7 @@ final class PlacementDriver implements EngineAgent {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final long TICK_NS = 100_000_000L;
     private static final long IDLE_NS = 1_000_000_000L;
-    /** A round visits every replica, so a larger cluster is polled less often. */
+    /** The pause between idle rounds grows by this much per group, because a round visits every replica. */
     private static final long IDLE_NS_PER_GROUP = 200_000L;
 
     private record Round(ClusterView view, @Nullable PlacementConfig config) {}
@@ -178,7 +177,7 @@ final class PlacementDriver implements EngineAgent {
         }
     }
 
-    /** A leader that cannot take a snapshot holds up a move that another voter could finish. */
+    /** Transfers leadership away from leaders that block a move, for example because they cannot take a snapshot. */
     private void replaceBlockedLeaders(PlacementConfig config, ClusterView view) {
         for (ClusterView.Group group : view.groups()) {
             boolean managed = config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP;
@@ -204,8 +203,8 @@ final class PlacementDriver implements EngineAgent {
                 move.reason());
         SortedMap<String, MemberSpec> target = new TreeMap<>();
         move.to().forEach(id -> target.put(id, MemberSpec.voter("")));
-        // The plan rests on the leader's view of lost members, which this host's replica may not share.
-        // A timeout leaves the change pending, and the next round sees it.
+        // Runs on the leader, because the plan uses the leader's view of lost members, which the local replica may not
+        // share. A timeout leaves the change pending, and the next round sees it.
         inFlight.add(host.calls()
                 .changeOnLeader(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), TIMEOUT));
     }

@@ -23,12 +23,16 @@ import java.util.function.BinaryOperator;
 
 /** One poll of all hosts, merged into a {@link ClusterView}. Its stages run one after another. */
 final class Survey {
-    /** Request: the caller's configuration version, and the first group id of the page. */
+    /**
+     * The service that returns one page of a {@link HostReport}. The request holds the caller's configuration version
+     * and the group id at which the page starts.
+     */
     static final String SERVICE = "flotilla.placement.report";
 
     /**
-     * Request: pairs of a group id and a replica id. Answer: a byte for each, 1 if the host has deleted that replica, 2 if
-     * it has been inactive for too long.
+     * The service that tells whether replicas were deleted. The request holds pairs of a group id and a replica id.
+     * The answer has one byte per pair: 1 if the host has deleted that replica, 2 if the replica has been inactive for
+     * too long, otherwise 0.
      */
     static final String DELETED_SERVICE = "flotilla.placement.deleted";
 
@@ -103,7 +107,10 @@ final class Survey {
                         executor);
     }
 
-    /** Asks about the members that their hosts did not report. A deleted one never comes back, unlike a stopped one. */
+    /**
+     * Asks the hosts whether the voters that they did not report as running were deleted. Unlike a stopped replica, a
+     * deleted replica never returns.
+     */
     private CompletableFuture<?> findDeleted() {
         SortedMap<String, List<ReplicaKey>> missing = new TreeMap<>();
         groups.forEach((groupId, row) -> row.members().forEach(member -> {
@@ -120,7 +127,7 @@ final class Survey {
         List<CompletableFuture<?>> answers = new ArrayList<>();
         missing.forEach((host, keys) ->
                 answers.add(findDeleted(host, keys.subList(0, Math.min(MAX_MISSING, keys.size())))));
-        return Futures.settled(answers); // an older host does not know the service
+        return Futures.settled(answers); // ignores failures: an older host lacks the service
     }
 
     private CompletableFuture<?> findDeleted(String host, List<ReplicaKey> keys) {
