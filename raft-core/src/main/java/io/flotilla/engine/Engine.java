@@ -227,15 +227,15 @@ public final class Engine {
         }
     }
 
-    /** This host waits to become a member of the group. */
+    /** Records that this host waits for an invitation to the group. */
     public void expect(long groupId) {
         joinRecord.set();
         workers.of(groupId).submit(new Control.Expect(groupId));
     }
 
     /**
-     * Peers have invited this store, or accepted it in place of a lost one. That is persisted, so that they still accept
-     * its handshake once it has only initial members left.
+     * Persists that peers have invited this store, or accepted it in place of a lost store. Peers then keep accepting
+     * its handshake, even when all its remaining replicas are initial members.
      */
     public void onJoined() {
         joinRecord.persist();
@@ -251,7 +251,7 @@ public final class Engine {
         return rollbackDetector.isSplitBrain();
     }
 
-    /** Whether peers may accept this store although they know its host with another. */
+    /** Whether peers may accept this store although they have pinned a different store for this host. */
     boolean joins() {
         return joinRecord.isSet() || (joinsUntilBootstrap && !rollbackDetector.hasBootstrapped());
     }
@@ -284,7 +284,7 @@ public final class Engine {
         return metrics;
     }
 
-    /** Whether an invitation may be waiting behind long restores. */
+    /** Whether recovery tasks are queued, so that an invitation may be waiting behind long snapshot restores. */
     public boolean hasQueuedRecoveries() {
         return transfers.hasQueuedRecoveries();
     }
@@ -348,7 +348,8 @@ public final class Engine {
     }
 
     /**
-     * Why no replica can be started; null if they can. A host that was only rolled back still starts them, disabled.
+     * Why no replica can be started; null if replicas can be started. A rollback is not fatal: the replicas start, but
+     * stay disabled.
      */
     public @Nullable String fatalFailure() {
         return failure != null ? failure : logWriter.fenced();

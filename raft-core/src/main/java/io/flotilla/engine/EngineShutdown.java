@@ -64,7 +64,7 @@ final class EngineShutdown {
         run("close the transport", context.transport()::close);
     }
 
-    /** Closes the state machines on the apply threads, and stops all threads for user code. One that hangs is abandoned. */
+    /** Closes the state machines on the apply threads, and stops all threads for user code. A thread that hangs is abandoned. */
     void stopUserCode(List<Runnable> closeMachines) {
         boolean ended =
                 attempt("stop snapshots", () -> context.snapshotThreads().stop(STOP_TIMEOUT_MS, cause));
@@ -80,7 +80,10 @@ final class EngineShutdown {
         }
     }
 
-    /** A few tasks share the work, because the pool's queue is smaller than the number of replicas can be. */
+    /**
+     * Closes the state machines in a few shared tasks, because the pool's queue may be too small for one task per
+     * replica.
+     */
     private static CompletableFuture<?> submit(List<Runnable> closeMachines, ApplyPool pool) {
         List<CompletableFuture<@Nullable Void>> tasks = new ArrayList<>();
         Queue<Runnable> remaining = new ConcurrentLinkedQueue<>(closeMachines);

@@ -7,7 +7,10 @@ import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.spi.WriteBatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Whether this store has joined groups, so that peers may accept it in place of an earlier one. Thread safe. */
+/**
+ * Records whether this store has joined groups, so that peers may accept it in place of the host's earlier store.
+ * Thread safe.
+ */
 final class JoinRecord {
     private final HostIdentity identity;
     private final StepWorkers workers;

@@ -70,7 +70,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
         }
     }
 
-    /** A caller on another host waits for the group, so its election goes first. */
+    /** Lets a queued replica bypass the election pacer, because a caller on another host waits for its group. */
     private void wakeIfQueued(long groupId) {
         Replica replica = parts.groups.find(groupId);
         if (replica != null && replica.sleep().queued) {

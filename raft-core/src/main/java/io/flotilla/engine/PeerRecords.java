@@ -38,7 +38,10 @@ record PeerRecords(
         }
     }
 
-    /** A peer has persisted this host's store incarnation. Replicas that wait for that start once it is recorded here. */
+    /**
+     * Records that a peer has pinned this host's store. Replicas that wait for that peer start once the record is
+     * durable.
+     */
     void onPinnedBy(String hostId, long incarnation) {
         incarnations.onKnownBy(hostId, incarnation);
         if (incarnations.isNewlyPinnedBy(hostId, incarnation)) {

@@ -71,7 +71,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
         }
         parts.compaction.maintain(replica);
         if (!replica.hasRequestsInProgress() && !replica.isIdle()) {
-            parts.groups.touch(replica); // it may wait for a time, such as that of the next attempt at a snapshot
+            parts.groups.touch(replica); // the replica may have timed work, such as retrying a snapshot
         }
         return parts.hibernation.maintain(replica);
     }

@@ -65,7 +65,7 @@ final class RollbackDetector implements LogWriter.Companion {
     /** A peer that knew this host with another store; null if none has connected. Guarded by this. */
     private @Nullable SeenRecord formerStore;
 
-    /** This field and the following ones are owned by the log writer. */
+    /** The commit count of this host's store. This field and the following fields are owned by the log writer. */
     private long commits;
 
     private long notedNs;
@@ -196,8 +196,7 @@ final class RollbackDetector implements LogWriter.Companion {
     }
 
     /**
-     * Sends this host's store position to all peers, about once a second. A peer drops this host's messages until it
-     * has it.
+     * Sends this host's store position to all peers, about once a second. A peer drops this host's messages until it has received the position.
      */
     void sendStorePosition(Outbound outbound) {
         HostMessage.StoreAt now = new HostMessage.StoreAt(history.position());

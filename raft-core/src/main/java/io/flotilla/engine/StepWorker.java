@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * starts and stops replicas.
  */
 public final class StepWorker implements EngineAgent {
-    // A short iteration keeps the pulses on time.
+    // These limits keep an iteration short, so that the pulses are sent on time.
     private static final int EVENTS_PER_ITERATION = 8192;
     private static final int FRAMES_PER_ITERATION = 256;
     private static final int MESSAGES_PER_ITERATION = 8192;

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A host's step workers: which one owns a group, and the commands that go to all of them. Thread safe. */
+/** Maps groups to a host's step workers, and sends commands to all workers. Thread safe. */
 public final class StepWorkers {
     private final Transport transport;
     /** Filled before the transport and the agents start. */

@@ -31,9 +31,9 @@ import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.engine.worker.Timers;
 
-/** Creates and connects the parts of one step worker. Each part uses only those that are created before it. */
+/** Creates and connects the parts of one step worker. Each part uses only the parts that are created before it. */
 final class WorkerParts {
-    /** The worker's position among those of the host. */
+    /** The worker's index among the host's step workers. */
     final int number;
 
     final EngineContext context;
@@ -116,7 +116,7 @@ final class WorkerParts {
 
     /** Fails everything that waits in the parts, because the worker has stopped. */
     void close(FlotillaException cause) {
-        userCode.end(cause); // first: once the inbox has ended, callers' threads complete futures through it
+        userCode.end(cause); // must be first: after the inbox ends, callers' threads complete futures through userCode
         snapshotFetcher.end();
         snapshotSender.end();
         admission.end(cause);

@@ -65,7 +65,10 @@ final class WorkerServices implements ReplicaServices {
     private final SnapshotSender uploads;
     private final boolean applyWithStep;
 
-    /** The last failure that was logged with its stack trace. A disk failure gives many replicas the same one. */
+    /**
+     * The last failure that was logged with its stack trace. It is not traced again, because a disk failure hits many
+     * replicas alike.
+     */
     private String lastTracedFailure = "";
 
     WorkerServices(

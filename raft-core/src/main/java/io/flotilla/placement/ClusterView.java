@@ -43,7 +43,7 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
             stoppedGroups = List.copyOf(stoppedGroups);
         }
 
-        /** Creates a host that accepts replicas if it is up, and runs all that it stores. */
+        /** Creates a host that has no stopped replicas, and accepts replicas if it is up. */
         public Host(boolean up, boolean acceptsLeaders, Duration downFor) {
             this(up, acceptsLeaders, downFor, up, List.of());
         }
@@ -115,12 +115,12 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
             this(hostId, role, target, lost, state, appliedIndex, "", Duration.ZERO);
         }
 
-        /** Returns whether it is catching up in order to vote. */
+        /** Returns whether the member is a learner that is catching up to become a voter or a witness. */
         public boolean isJoining() {
             return role == MemberRole.LEARNER && (target == MemberRole.VOTER || target == MemberRole.WITNESS);
         }
 
-        /** Returns whether it is joining or leaving. */
+        /** Returns whether the member is joining or leaving. */
         public boolean isMoving() {
             return role != target || role == MemberRole.LEAVING;
         }

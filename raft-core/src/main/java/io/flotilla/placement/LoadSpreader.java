@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evens out replicas or leaderships. It repeatedly moves one from the most loaded host to a host with at least two
+ * Evens out replicas or leaderships. It repeatedly moves one replica or leadership from the most loaded host to a host with at least two
  * fewer. If constraints forbid every direct move, a breadth-first search finds a chain of moves through other hosts.
  * Each step lowers the sum of the squared loads, so it ends.
  */
@@ -61,7 +61,10 @@ final class LoadSpreader {
         return null;
     }
 
-    /** Returns the last step of a shortest chain. If there is none, no host that was reached can improve. */
+    /**
+     * Returns the last step of a shortest chain of moves to a less loaded host. If there is no chain, returns null and
+     * removes the hosts that the search reached from {@link #open}.
+     */
     private @Nullable Step chain(PlannedHost start) {
         TreeSet<PlannedHost> unseen = new TreeSet<>(open);
         unseen.remove(start);

@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 public record Move(long groupId, long membershipIndex, Reason reason, List<String> from, List<String> to) {
     /** Why a group changes, the most urgent reason first. */
     public enum Reason {
-        /** It has too few or too many replicas, or one on a host that is leaving, dead or wiped. */
+        /** The group has too few or too many replicas, or a replica on a host that is leaving, dead or wiped. */
         REPLICAS,
-        /** It violates its pin, or could be spread over more zones. */
+        /** The group violates its pin, or could be spread over more zones. */
         CONSTRAINT,
         /** Hosts have different numbers of replicas. */
         BALANCE,

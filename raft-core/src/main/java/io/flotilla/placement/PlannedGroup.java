@@ -7,11 +7,14 @@ import org.jspecify.annotations.Nullable;
 /** A group while a plan is computed. */
 final class PlannedGroup {
     final ClusterView.Group observed;
-    /** The hosts that are to be its voters. */
+    /** The hosts of the group's planned voters. */
     final List<PlannedHost> hosts = new ArrayList<>();
-    /** The hosts whose replica is deleted, or cannot join. It must leave the group before they can get a new one. */
+    /**
+     * The hosts whose replica is deleted or cannot join. Such a host gets a new replica only after the old replica has
+     * left the group.
+     */
     final List<PlannedHost> barred = new ArrayList<>(0);
-    /** The most urgent reason for which it was changed; null if it was not. */
+    /** The most urgent reason for which the plan changes the group; null if it is unchanged. */
     Move.@Nullable Reason reason;
 
     String leader;
@@ -21,7 +24,7 @@ final class PlannedGroup {
         this.leader = observed.leader();
     }
 
-    /** Whether its replicas count towards the load of hosts. */
+    /** Whether the group's replicas count towards the load of hosts. */
     boolean isCounted() {
         return observed.groupId() != Placement.METADATA_GROUP;
     }
@@ -36,7 +39,7 @@ final class PlannedGroup {
         host.load -= isCounted() ? 1 : 0;
     }
 
-    /** Whether its replica on that host works, or a new one there can be expected to. */
+    /** Whether the group's replica on that host works, or a new replica there can be expected to work. */
     boolean worksOn(PlannedHost host) {
         for (ClusterView.Replica replica : observed.replicas()) {
             if (replica.hostId().equals(host.id)
@@ -52,7 +55,7 @@ final class PlannedGroup {
         reason = reason == null ? why : reason;
     }
 
-    /** The number of its replicas in the zone of that host. */
+    /** The number of the group's replicas in the zone of that host. */
     int inZoneOf(PlannedHost host) {
         int count = 0;
         for (int i = 0; i < hosts.size(); i++) {

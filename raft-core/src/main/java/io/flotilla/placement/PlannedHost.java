@@ -9,13 +9,13 @@ final class PlannedHost implements Comparable<PlannedHost> {
     final int number;
     final int zone;
     final ClusterView.Host state;
-    /** It is leaving, or is not in the configuration. */
+    /** Whether the host is leaving, or is not in the configuration. */
     final boolean leaving;
     /** The groups counted in {@link #load} that may be moved away. */
     final List<PlannedGroup> movable = new ArrayList<>();
-    /** Its replicas are to be rebuilt elsewhere. */
+    /** Whether the host has been down for so long that its replicas are to be rebuilt elsewhere. */
     boolean dead;
-    /** The number of its replicas, or of its leaderships while those are balanced. */
+    /** The number of replicas on the host, or of its leaderships while leaders are being balanced. */
     int load;
 
     PlannedHost(String id, int number, int zone, ClusterView.Host state, boolean leaving) {
@@ -30,7 +30,7 @@ final class PlannedHost implements Comparable<PlannedHost> {
         return state.acceptsReplicas() && isAvailable();
     }
 
-    /** It is up and stays. */
+    /** Whether the host is up and not leaving. */
     boolean isAvailable() {
         return state.up() && !leaving;
     }

@@ -48,7 +48,8 @@ public final class Planner {
         staying = members.size();
         available = members.stream().filter(PlannedHost::isAvailable).toList();
         receivers = members.stream().filter(PlannedHost::acceptsReplicas).toList();
-        // Many hosts down at once suggests a partition, in which rebuilding would only overload the rest.
+        // No host counts as dead if over a third are down. That suggests a partition, and rebuilding would only
+        // overload the rest.
         Duration replaceAfter = config.balancing().replaceAfter();
         if (!replaceAfter.isZero() && 3 * (staying - available.size()) <= staying) {
             members.forEach(host -> host.dead = host.state.downFor().compareTo(replaceAfter) >= 0);
@@ -238,7 +239,7 @@ public final class Planner {
                 .map(ClusterView.Replica::hostId)
                 .sorted()
                 .toList();
-        // A wiped host cannot always receive its new replica.
+        // Leave out a wiped host that cannot receive its new replica now.
         List<String> to = group.hosts.stream()
                 .filter(host -> host.state.acceptsReplicas() || from.contains(host.id))
                 .map(host -> host.id)
@@ -258,7 +259,10 @@ public final class Planner {
         }
     }
 
-    /** Whether the group has to move in any case, and its new replicas have fetched a snapshot that they keep retrying. */
+    /**
+     * Whether a stalled move should continue instead of being cancelled: the group must leave a host in any case, and
+     * its new replicas have already fetched a snapshot and are retrying the install.
+     */
     private static boolean isWorthWaitingFor(PlannedGroup group) {
         return group.hosts.stream().anyMatch(host -> host.leaving)
                 && group.observed.replicas().stream().anyMatch(ClusterView.Replica::isJoining)

@@ -30,7 +30,7 @@ final class ApplyFeed {
     private final ReplicaMachine machine;
 
     private final ReplicaServices services;
-    /** Reused; null until it is needed, and while the replica sleeps. */
+    /** The task object that is reused; null until it is needed, and while the replica sleeps. */
     private @Nullable ApplyTask reused;
 
     private long applied;
@@ -65,7 +65,10 @@ final class ApplyFeed {
         return applied;
     }
 
-    /** The bytes of the blocks that wait here or for a thread, and are no longer in the log's memory. */
+    /**
+     * The bytes of the blocks that are buffered here or in a task that has not started, and that the in-memory log no
+     * longer holds.
+     */
     long heldBytes() {
         long bytes = busy && applied + 1 < raft.firstIndexInMemory() && !task().started ? taskBytes : 0;
         for (int i = 0; i < fromStore.size(); i++) {
@@ -108,7 +111,7 @@ final class ApplyFeed {
         return syncWanted;
     }
 
-    /** Adds a lookup that must not overlap with updates to the next task. */
+    /** Adds a lookup to the next task, so that the lookup does not overlap with updates. */
     void add(LookupTask lookup) {
         lookups.add(lookup);
     }

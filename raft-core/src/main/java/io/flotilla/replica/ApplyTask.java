@@ -42,7 +42,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
     private @Nullable String syncProblem;
 
     private @Nullable Throwable failure;
-    /** Whether a thread has begun to run it. */
+    /** Whether a thread has started to run this task. */
     volatile boolean started;
 
     private int batchAt;
@@ -61,12 +61,12 @@ public final class ApplyTask implements ReplicaMachine.Results {
         return replica;
     }
 
-    /** Whether it syncs an on-disk state machine, and applies nothing. */
+    /** Whether this task syncs an on-disk state machine, and applies nothing. */
     public boolean isSync() {
         return syncOnly;
     }
 
-    /** Whether it may block, usually on a disk, and so must run on an apply thread. */
+    /** Whether this task may block, usually on a disk, and so must run on an apply thread. */
     public boolean mayBlock() {
         return syncOnly || (low < high && machine.applyMayBlock());
     }

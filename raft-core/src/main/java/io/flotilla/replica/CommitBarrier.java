@@ -10,7 +10,10 @@ import io.flotilla.raft.RaftNode;
 final class CommitBarrier {
     private static final long RETRY_NS = 100_000_000L;
 
-    /** The answer to this read or any later one is recent enough; 0 before the first is sent. */
+    /**
+     * The id of the barrier's first ReadIndex request; 0 before it is sent. A response with this id or a later id is
+     * recent enough.
+     */
     private long firstReadId;
 
     private long sentNs;

@@ -66,7 +66,10 @@ final class FeatureChange {
                         .reduce(GroupFeatures.known(), (a, b) -> a & b);
     }
 
-    /** A learner without a recorded store has not been invited, and will be only if it has the group's features. */
+    /**
+     * The members' hosts, except those of learners that have no recorded store. Such a learner is invited only once
+     * its host has the group's features.
+     */
     private static List<String> invitedHosts(Membership membership) {
         return membership.members().values().stream()
                 .filter(member -> member.role() != MemberRole.LEARNER || member.storeIncarnation() != 0)

@@ -32,7 +32,7 @@ final class IndexedReads {
         return taken;
     }
 
-    /** {@code Long.MAX_VALUE} if no read waits. */
+    /** The earliest deadline of the waiting reads; {@code Long.MAX_VALUE} if no read waits. */
     long nextDeadlineNs() {
         long next = Long.MAX_VALUE;
         for (List<ReadRequest> reads : byIndex.values()) {

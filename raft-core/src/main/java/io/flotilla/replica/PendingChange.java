@@ -39,7 +39,7 @@ final class PendingChange {
     private long sentForIndex = -1;
 
     private long sentNs;
-    /** A committed membership included this edit in its target. */
+    /** Whether a committed membership has included this edit in its target. */
     private boolean accepted;
 
     PendingChange(ReconfigureRequest request, Replica replica, ReplicaServices services) {
@@ -107,7 +107,10 @@ final class PendingChange {
                         .noneMatch(member -> edit.concerns(member) && member.role() != member.target());
     }
 
-    /** A request that was sent is known to have had no effect only if another change directly follows its index. */
+    /**
+     * The outcome to report for a conflicting change. A request that was sent is known to have had no effect only if
+     * the conflicting membership directly follows the expected one.
+     */
     private Outcome conflictOutcome(MembershipEntry committed, long expected) {
         MembershipEntry previous = raft.membershipAt(committed.index() - 1);
         return !hasStarted() || (previous != null && previous.index() == expected)

@@ -94,8 +94,9 @@ final class PendingChanges {
     }
 
     /**
-     * The session was opened before its command was proposed, so after the barrier the log has that entry if it exists.
-     * {@code NoLeader} makes the proposal start again.
+     * The error for a withheld session proposal, after its barrier. By then the log shows whether the group has
+     * sessions, because a session is opened before its commands are proposed. If it has, {@code NoLeader} makes the
+     * proposal retry.
      */
     private FlotillaException sessionRefusal() {
         long groupId = replica.key().groupId();
@@ -108,7 +109,7 @@ final class PendingChanges {
     void onRemoved() {
         calls.removeIf(call -> call.change != null && call.change.onRemoved());
         if (!replica.handle().isDestroyed()) {
-            // These had no effect, so a call from another host can be routed to the next leader.
+            // Unstarted requests had no effect, so they can be routed to the next leader.
             takeUnstarted()
                     .forEach(request -> services.fail(request, new FlotillaException.NoLeader(request.groupId())));
         }
@@ -138,7 +139,10 @@ final class PendingChanges {
         take(call -> true).forEach(call -> services.fail(call.request, cause));
     }
 
-    /** Makes the sessions' proposals start again, so that the successor of this replica gets them. */
+    /**
+     * Fails the withheld session proposals with {@code NoLeader}, so that they are retried on the successor of this
+     * replica.
+     */
     void retryProposals() {
         take(call -> call.request instanceof Proposal)
                 .forEach(call -> services.fail(call.request, new FlotillaException.NoLeader(call.request.groupId())));

@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingProposals {
     /**
-     * A waiting proposal needs this multiple of the commit latency: for earlier blocks, for itself, and for its
-     * response.
+     * A waiting proposal is shed unless this multiple of the commit latency is left before its deadline: once each for
+     * earlier blocks, its own block, and the response.
      */
     private static final int SHEDDING_LATENCY_FACTOR = 3;
 
-    /** Not appended yet, in order of arrival. */
+    /** The proposals that are not appended yet, in order of arrival. */
     private final ArrayDeque<Proposal> waiting = new ArrayDeque<>(2);
-    /** Appended in the current term, in log order. */
+    /** The batches that were appended in the current term, in log order. */
     private final ArrayDeque<ProposalBatch> appended = new ArrayDeque<>(2);
     /** The time from append to apply of the last batch. */
     private long lastLatencyNs;
@@ -80,7 +80,8 @@ final class PendingProposals {
     }
 
     /**
-     * Takes the batches that have entries in {@code [low, high)}. One that continues beyond {@code high} also stays.
+     * Takes the batches that have entries in {@code [low, high)}. A batch that continues beyond {@code high} is
+     * returned, but also stays queued.
      */
     void take(long low, long high, List<ProposalBatch> into) {
         ProposalBatch batch = appended.peekFirst();

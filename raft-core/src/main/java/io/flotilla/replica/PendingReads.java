@@ -135,7 +135,7 @@ final class PendingReads {
         return readId;
     }
 
-    /** {@code Long.MAX_VALUE} if no read waits. */
+    /** The earliest deadline of the waiting reads; {@code Long.MAX_VALUE} if no read waits. */
     long nextDeadlineNs() {
         long next = earliestDeadlineNs(unissued);
         for (Batch batch : issued) {
@@ -144,7 +144,7 @@ final class PendingReads {
         return next;
     }
 
-    /** {@code Long.MAX_VALUE} for no requests. */
+    /** The earliest deadline of the requests; {@code Long.MAX_VALUE} if there are none. */
     static long earliestDeadlineNs(List<? extends Request> requests) {
         long earliest = Long.MAX_VALUE;
         for (Request request : requests) {

@@ -28,7 +28,7 @@ final class PendingRequests {
     /** A follower repeats its ReadIndex request after this long without a response. */
     private static final long READ_RETRY_NS = 300_000_000L;
 
-    /** The interval of the checks for requests that need more than their deadline watched. */
+    /** The polling interval for requests that need periodic checks before their deadline. */
     static final long POLL_NS = 20_000_000L;
 
     /** The most reads that may wait at one replica. */
@@ -104,7 +104,7 @@ final class PendingRequests {
     /** When {@link #checkDeadlines}, which has just run, must run again; {@code Long.MAX_VALUE} for never. */
     long nextCheckNs(long nowNs, long protocolNowNs) {
         if (feed.hasCallers() || !lookups.isEmpty()) {
-            return nowNs + POLL_NS; // user code has them
+            return nowNs + POLL_NS; // requests that are in user code are polled
         }
         long next = Math.min(nextPollNs(nowNs, protocolNowNs), proposals.nextDeadlineNs(nowNs));
         next = Math.min(next, Math.min(reads.nextDeadlineNs(), indexedReads.nextDeadlineNs()));
@@ -130,7 +130,7 @@ final class PendingRequests {
         return proposals;
     }
 
-    /** A readId above all that were used, from which a successor of this object continues. */
+    /** A read id above all ids used so far, from which a successor of this object continues. */
     long lastReadId() {
         return reads.nextId();
     }
@@ -138,7 +138,8 @@ final class PendingRequests {
     // ---- arrival ----------------------------------------------------------------------------------------------------
 
     void add(Proposal proposal) {
-        // Batches are released to this replica's limit, but its predecessor may have admitted the proposal.
+        // Move the permit to this replica's limit, to which its batch will be released. An earlier replica may have
+        // admitted the proposal.
         if (!proposal.acquirePermit(handle.limit())) {
             services.fail(proposal, handle.busy());
             return;
@@ -250,7 +251,10 @@ final class PendingRequests {
         return raft.membership().features().supports(GroupFeatures.SESSIONS);
     }
 
-    /** Keeps session entries out of the log of a group without sessions. A deposed leader may have missed the first. */
+    /**
+     * Keeps session entries out of the log of a group without sessions. They wait for a commit barrier instead of
+     * failing, because a deposed leader may have missed the entry that enabled sessions.
+     */
     private void withholdSessionEntries() {
         List<Proposal> withheld = new ArrayList<>(0);
         proposals.waiting().removeIf(proposal -> proposal.kind() == EntryKind.SESSION && withheld.add(proposal));
@@ -300,7 +304,7 @@ final class PendingRequests {
             feed.add(task);
             return;
         }
-        // Finished lookups hold their results.
+        // Drop finished lookups, which would keep their results in memory.
         while (!lookups.isEmpty() && lookups.get(0).isDone()) {
             lookups.remove(0);
         }
@@ -344,7 +348,7 @@ final class PendingRequests {
         }
     }
 
-    /** The replica can serve. */
+    /** Answers the readiness checks, because the replica can now serve requests. */
     void onReady() {
         if (!awaitingReady.isEmpty()) {
             awaitingReady.forEach(request -> services.runCallback(() -> request.answer(null)));

@@ -15,8 +15,8 @@ import java.util.ArrayList;
 /** Batches the proposals that wait for one group into blocks. One per step worker, used for each of its replicas in turn. */
 public final class ProposalBatcher {
     /**
-     * With this many uncommitted blocks, proposals wait and form a larger one. That halves the frames at the same
-     * throughput.
+     * With this many uncommitted blocks, new proposals wait and form a larger block. That halves the number of frames
+     * at the same throughput.
      */
     private static final int MAX_UNCOMMITTED_BLOCKS = 3;
 

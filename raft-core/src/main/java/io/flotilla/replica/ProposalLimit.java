@@ -27,7 +27,7 @@ public final class ProposalLimit implements MemoryLimit {
     private final long limitBytes;
     private final MemoryBudget memory;
     private final AtomicLong state = new AtomicLong();
-    /** Guarded by this, as are all changes to the borrowed portions. */
+    /** Whether {@link #retire} was called. Guarded by {@code this}, as are all changes to the borrowed portions. */
     private boolean retired;
 
     /** @param limitBytes the group's limit, capped at 32 GiB */
@@ -80,7 +80,10 @@ public final class ProposalLimit implements MemoryLimit {
         return borrowed(state.get());
     }
 
-    /** Returns false if the host's budget is exhausted. After true, the caller must check again. */
+    /**
+     * Borrows enough portions for {@code need} bytes. Returns false if the host's budget is exhausted; after true, the
+     * caller must retry its admission.
+     */
     private synchronized boolean borrow(long need) {
         long held = state.get() / ONE_PORTION;
         long missing = portions(need) - held;
@@ -88,7 +91,10 @@ public final class ProposalLimit implements MemoryLimit {
         return !retired && (missing <= 0 || (spare > 0 && take(held, missing + spare)) || take(held, missing));
     }
 
-    /** Beyond its first proposal, a group gets at most half of what the others leave, so that a slow one cannot block them. */
+    /**
+     * Takes {@code count} portions from the host's budget. After its first proposal, a group gets at most half of what
+     * the other groups leave, so that a slow group cannot block them.
+     */
     private boolean take(long held, long count) {
         long freeAfter = (memory.limitBytes() - memory.reservedBytes()) / PORTION_BYTES - count;
         boolean lent = (held == 0 || held + count <= freeAfter) && memory.tryReserve(count * PORTION_BYTES);

@@ -37,7 +37,7 @@ public final class Replica extends Scheduled {
     private MemberHosts hosts;
     private final ApplyFeed feed;
     private final ProposalBatcher batcher;
-    /** Created on demand and dropped in sleep, as is {@link #offers}. */
+    /** Created on demand and dropped when the replica sleeps, as is {@link #offers}. */
     private @Nullable PendingRequests requests;
 
     private long lastReadId;
@@ -47,7 +47,7 @@ public final class Replica extends Scheduled {
     private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
-    /** Its state machine is restoring a snapshot. Meanwhile it only votes and accepts entries. */
+    /** Whether the state machine is restoring a snapshot. Meanwhile the replica only votes and accepts entries. */
     private boolean installing;
     /** A status text that overrides the usual one; null for none. */
     private @Nullable String statusOverride;
@@ -96,14 +96,12 @@ public final class Replica extends Scheduled {
         return raft;
     }
 
-    /** Why it is disabled; null while it is active. */
+    /** Why the replica is disabled; null while it is active. */
     public @Nullable String failure() {
         return failure;
     }
 
-    /**
-     * Makes it only vote and accept entries, while its state machine restores a snapshot. Call before it is processed.
-     */
+    /** Limits the replica to voting and accepting entries during a snapshot restore. Call before {@link #process}. */
     public void enterInstallingState(String why) {
         installing = true;
         statusOverride = why;
@@ -126,11 +124,11 @@ public final class Replica extends Scheduled {
 
     /** The host of a replica of this group; empty if it is unknown. */
     public String hostOf(long replicaId) {
-        // Its own membership can omit it: one from a snapshot that predates it, or the one that removes it.
+        // The membership omits this replica if it comes from an older snapshot, or if it removes this replica.
         return replicaId == key.replicaId() ? services.hostId() : hosts.hostOf(replicaId);
     }
 
-    /** The leader's host; empty if no leader is known, or only one that the membership has removed. */
+    /** The leader's host; empty if no leader is known, or the membership has removed the known leader. */
     public String leaderHost() {
         return hostOf(raft.leaderId());
     }
@@ -150,7 +148,7 @@ public final class Replica extends Scheduled {
             return false;
         }
         if (raft.leaderId() == 0) {
-            // A faulty host must not keep a leader or a candidate out by using its id first.
+            // Rebind the id, so that a faulty host cannot lock out a leader or a candidate by using its id first.
             hosts = hosts.moved(message.from(), fromHost);
         }
         String host = hostOf(message.from(), fromHost);
@@ -172,7 +170,7 @@ public final class Replica extends Scheduled {
         return message.to() < key.replicaId() && fromHost.equals(hostOf(message.from(), fromHost));
     }
 
-    /** A message for a replica that was on this host before this one. */
+    /** Handles a message for an earlier replica on this host: a sender that was removed is notified. */
     public void onMessageForFormer(Message message, long nowNs) {
         raft.notifyIfRemoved(message.from(), nowNs);
     }
@@ -334,7 +332,7 @@ public final class Replica extends Scheduled {
         }
     }
 
-    /** Tells the leader that the state machine is not restored yet, unless its host could not read that. */
+    /** Marks an acknowledgement as sent during a snapshot restore, if the leader's host supports that flag. */
     private Message markRestoring(Message message, String host) {
         return message instanceof Message.ReplicateAck ack && !services.lacksFeature(host, Handshake.RESTORING_ACKS)
                 ? ack.whileRestoring()
@@ -380,12 +378,12 @@ public final class Replica extends Scheduled {
         return requests != null && requests.isInProgress();
     }
 
-    /** When its callers need a check for other reasons than a deadline; {@code Long.MAX_VALUE} for never. */
+    /** When the pending requests need a check other than for a deadline; {@code Long.MAX_VALUE} for never. */
     public long nextPollNs(long nowNs, long protocolNowNs) {
         return requests == null ? Long.MAX_VALUE : requests.nextPollNs(nowNs, protocolNowNs);
     }
 
-    /** The bytes of log entries that it keeps on the heap, other than proposals. */
+    /** The bytes of log entries that the replica keeps on the heap, other than proposals. */
     public long heldBytes() {
         return failure != null ? 0 : raft.heldBytes() + feed.heldBytes();
     }

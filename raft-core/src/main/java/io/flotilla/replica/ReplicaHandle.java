@@ -34,7 +34,7 @@ public final class ReplicaHandle {
     private final MemoryBudget memory;
     private final ProposalLimit limit;
 
-    /** Replaced as a whole. */
+    /** An immutable value that is replaced on each change. */
     private volatile ReplicaStatus status;
     /**
      * The log indexes are outside {@link #status}, because they change with every write, and a new record would
@@ -62,7 +62,7 @@ public final class ReplicaHandle {
     private LongConsumer watcher = groupId -> {};
 
     private volatile boolean destroyed;
-    /** Repeats part of {@link #status}, because every request reads it. */
+    /** A copy of {@code status.isRemoved()}, because every request reads it. */
     private volatile boolean removed;
 
     private volatile StoredRecord.@Nullable SessionsRecord sessions;
@@ -182,7 +182,7 @@ public final class ReplicaHandle {
         return status.leader();
     }
 
-    /** Returns the same object as before if nothing has changed. */
+    /** The current status. The same object is returned until the status changes. */
     public ReplicaStatus status() {
         return status;
     }

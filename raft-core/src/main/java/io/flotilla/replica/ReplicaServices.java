@@ -70,7 +70,7 @@ public interface ReplicaServices {
     /** The store incarnations of the peers, as far as this host knows them. */
     KnownStores stores(RaftNode raft, Membership membership);
 
-    /** A host that must be upgraded before {@code members} can become those of a group; null if there is none. */
+    /** A host that must be upgraded before a group can change its members to {@code members}; null if there is none. */
     @Nullable
     String olderHost(Set<String> members);
 
@@ -130,6 +130,9 @@ public interface ReplicaServices {
 
     Measurements metrics();
 
-    /** The blocks that a replica's log may have before a snapshot is due: its share of what the host's heap should index. */
+    /**
+     * The number of blocks in a replica's log at which a snapshot is due. It is the replica's share of a host-wide
+     * limit, because the log store indexes each block on the heap.
+     */
     long logBlocksPerReplica();
 }

@@ -21,7 +21,7 @@ public record ReplicaStatus(Membership membership, long membershipIndex, LeaderI
 
     private static final List<String> INACTIVE_ROLES = List.of("waiting", "installing", FAILED, QUARANTINED, REMOVED);
 
-    /** Whether it is active and knows a leader. */
+    /** Whether the replica is active and knows a leader. */
     public boolean isReady() {
         return leader.isKnown() && isActive();
     }
@@ -31,7 +31,7 @@ public record ReplicaStatus(Membership membership, long membershipIndex, LeaderI
         return !INACTIVE_ROLES.contains(role);
     }
 
-    /** Whether it is disabled by its own failure or that of its host. */
+    /** Whether the replica is disabled by its own failure or that of its host. */
     public boolean hasFailed() {
         return role.equals(FAILED) || role.equals(QUARANTINED);
     }

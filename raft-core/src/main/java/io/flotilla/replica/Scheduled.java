@@ -29,34 +29,34 @@ public abstract class Scheduled {
         }
     }
 
-    // These four belong to the TimerWheel.
+    // The next four fields belong to the TimerWheel.
     long timerDeadlineNs = Long.MAX_VALUE;
     short timerBucket;
     Scheduled nextTimer = this;
     Scheduled previousTimer = this;
 
-    /** When the deadlines of its callers must be checked. May be early. */
+    /** When the deadlines of the replica's pending requests must be checked. May be earlier than necessary. */
     public long callersDueNs = Long.MAX_VALUE;
 
     /** When a leader announces a commit index that no append has carried. */
     public long commitDueNs = Long.MAX_VALUE;
 
-    /** When its status is refreshed, its log compacted, and it may fall asleep. */
+    /** When the replica next refreshes its status, compacts its log, and may fall asleep. */
     public long maintenanceDueNs = Long.MAX_VALUE;
 
-    /** The admission period in which it took a slot for its requests; 0 if it holds none. */
+    /** The period in which the replica took an admission slot for its requests; 0 if it holds no slot. */
     public int slotPeriod;
 
-    /** Its applied index when it took that slot. */
+    /** The replica's applied index when it took its admission slot. */
     public long slotIndex;
 
-    /** The protocol time of its last heartbeat round. */
+    /** The protocol time of the replica's last heartbeat round. */
     public long roundNs;
 
-    /** The protocol time at which it took its admission slot. */
+    /** The protocol time at which the replica took its admission slot. */
     public long slotSinceNs;
 
-    /** The bytes of log entries that its step worker has counted for it. */
+    /** The bytes of this replica's log entries that count against the step worker's memory limit. */
     public long countedBytes;
 
     /** The part of {@link #countedBytes} that was accepted above the limit because it fitted the replica's share. */
@@ -75,7 +75,7 @@ public abstract class Scheduled {
         return (lists & list.bit) != 0;
     }
 
-    /** {@code Long.MAX_VALUE} if the replica has no timer. */
+    /** When the replica's timer fires; {@code Long.MAX_VALUE} if it has no timer. */
     public long timerDeadlineNs() {
         return timerDeadlineNs;
     }

@@ -8,11 +8,11 @@ public final class SleepState {
     /** In every phase but {@link #AWAKE} the replica has no timer and sends nothing. */
     public enum Phase {
         AWAKE,
-        /** Its group is idle, and it relies on the pulses of the other members' hosts. */
+        /** The group is idle, and the replica relies on the pulses of the other members' hosts. */
         ASLEEP,
-        /** Asleep, but a host that it relies on has restarted or gone silent. It is queued to wake. */
+        /** The replica is asleep but queued to wake, because a host that it relies on has restarted or gone silent. */
         UNSURE,
-        /** It has no leader, and is queued for an election. */
+        /** The replica has no leader, and is queued for an election. */
         PARKED
     }
 

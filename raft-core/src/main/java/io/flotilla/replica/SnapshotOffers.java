@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class SnapshotOffers {
-    /** How long the answer of another member is used before it is asked again. */
+    /** How long the leader uses another member's {@code SnapshotHeld} before it asks that member again. */
     private static final long FRESH_NS = 10_000_000_000L;
     /** After this many requests without a response, the next member is asked. */
     private static final int MAX_UNANSWERED = 3;
@@ -90,7 +90,7 @@ public final class SnapshotOffers {
                         offered.checksum()));
     }
 
-    /** A witness needs only the commit index and the membership there, which fit in one message. */
+    /** Sends a witness a snapshot without state: only the commit index and its membership, which fit in one message. */
     private void sendWithoutState(String host) {
         long index = raft.commitIndex();
         long term = raft.termAt(index);

@@ -17,9 +17,9 @@ public final class SnapshotTask {
     private final Replica replica;
     private final SnapshotHeader header;
     private final SnapshotSaver saver;
-    /** Bytes of log that the replica had applied. */
+    /** The bytes of log that the replica had applied when the snapshot began. */
     final long appliedBytes;
-    /** The requests that wait for it. Always owned by the step worker. */
+    /** The requests that wait for this snapshot. Always owned by the step worker. */
     final List<SnapshotRequest> callers;
 
     private long length;

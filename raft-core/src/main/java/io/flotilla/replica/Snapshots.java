@@ -37,12 +37,12 @@ public final class Snapshots {
     private static final long SERVING_NS = 30_000_000_000L;
 
     /**
-     * The log after a snapshot that is being fetched is kept up to this size, or that of the snapshot if it is larger.
+     * The log after a snapshot that is being fetched is kept until it exceeds both this size and the snapshot's size.
      * A member that falls further behind during the transfer would never catch up.
      */
     private static final long SERVING_BYTES = 256L << 20;
 
-    /** The log is compared with its share of the host's blocks each time that it has grown by this many. */
+    /** The number of blocks in the log is checked against the replica's limit each time it has grown by this many. */
     private static final int BLOCKS_PER_CHECK = 256;
 
     private static final int MAX_DOUBLINGS = 5;
@@ -66,7 +66,8 @@ public final class Snapshots {
     private final long dueBytes;
     private final RetainedLog retained = new RetainedLog();
     /**
-     * The requests that wait for the next snapshot. The one in progress may lack entries that they have seen applied.
+     * The requests that wait for the next snapshot. The snapshot in progress cannot serve them, because it may lack
+     * entries that their callers have seen applied.
      */
     private final List<SnapshotRequest> callers = new ArrayList<>(0);
 
@@ -186,7 +187,8 @@ public final class Snapshots {
     }
 
     /**
-     * A member needs a new snapshot. One that is in progress suffices: another would replace it during the transfer.
+     * Requests a snapshot for a lagging member, unless one is in progress. A second snapshot would replace the first
+     * during the transfer.
      */
     void requestForMember() {
         wanted |= inProgress == null;
@@ -214,7 +216,10 @@ public final class Snapshots {
         return snapshot.equals(damaged);
     }
 
-    /** Does what is due in an iteration of the replica. The log of an in-memory state machine is compacted at once. */
+    /**
+     * Runs in each iteration of the replica: compacts the log of an in-memory state machine, and begins a snapshot if
+     * one is due.
+     */
     void process(long nowNs) {
         endServing(nowNs);
         SnapshotRecord newest = handle.snapshot();

@@ -14,7 +14,7 @@ public final class TimerWheel {
 
     private static final int BUCKETS = 256;
 
-    /** The oldest timer of each bucket, which is a ring. */
+    /** The oldest timer of each bucket. The timers of a bucket form a circular list. */
     private final @Nullable Scheduled[] buckets = new Scheduled[BUCKETS];
 
     private final long startNs;

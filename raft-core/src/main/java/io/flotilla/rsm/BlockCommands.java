@@ -24,7 +24,7 @@ final class BlockCommands implements CommandBatch, Command {
     /** Stands for result data that was dropped. */
     private static final byte[] DROPPED = {};
 
-    /** Above this many bytes of result data, the oldest that no caller waits for is dropped. */
+    /** Above this many bytes of result data, the oldest results that no caller waits for are dropped. */
     private static final long MAX_DATA_BYTES = SessionResults.MAX_BYTES / 2;
 
     /** Data up to this size is never dropped. */
@@ -48,7 +48,7 @@ final class BlockCommands implements CommandBatch, Command {
     private byte @Nullable [] @Nullable [] data;
     private ReplicaMachine.@Nullable Results results;
     private long dataBytes;
-    /** The results before this position are dropped, or a caller waits for them. */
+    /** The position up to which {@link #dropUnwanted} has examined the results. */
     private int examined;
 
     /**
@@ -122,7 +122,7 @@ final class BlockCommands implements CommandBatch, Command {
     }
 
     /** Whether the data of the result at {@code index} was dropped to save memory. */
-    @SuppressWarnings("ReferenceEquality") // a marker
+    @SuppressWarnings("ReferenceEquality") // DROPPED is a sentinel
     boolean isDropped(long index) {
         return data(index) == DROPPED;
     }
@@ -193,7 +193,7 @@ final class BlockCommands implements CommandBatch, Command {
         }
     }
 
-    /** The newest results stay, for the cache of the sessions. */
+    /** Drops the oldest result data that no caller waits for. The newest results stay, for the session cache. */
     private void dropUnwanted(byte[] @Nullable [] all, int newest) {
         for (; dataBytes > MAX_DATA_BYTES && examined < newest; examined++) {
             byte[] bytes = all[examined];

@@ -58,12 +58,12 @@ public final class ReplicaMachine {
     private final MemoryBudget resultMemory;
     /** The command view that is reused for each batch; null until it is needed, and while the replica sleeps. */
     private @Nullable BlockCommands reused;
-    /** Null until the group uses sessions. */
+    /** The filter with the session table; null until the group uses sessions. */
     private volatile @Nullable SessionFilter sessions;
 
-    /** Null until the first consistency check. */
+    /** The actions that wait for markers; null until the first consistency check. */
     private volatile @Nullable Markers markers;
-    /** Null until the first consistency check. Guarded by {@code this}. */
+    /** The hashes in progress; null until the first consistency check. Guarded by {@code this}. */
     private @Nullable StateHashes hashes;
 
     private boolean sessionsChanged;

@@ -21,7 +21,7 @@ final class SessionFilter {
     private final SessionTable table;
     private final SessionResults cache;
     private final EntryCursor cursor = new EntryCursor();
-    /** By position in the batch; valid for session entries only. */
+    /** The verdict for each entry, by position in the batch; valid for session entries only. */
     private Verdict[] verdicts = {};
 
     private long low;

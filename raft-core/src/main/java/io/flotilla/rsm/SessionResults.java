@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 final class SessionResults {
     static final long MAX_BYTES = 4L << 20;
 
-    /** Result data up to this size per replica needs none of the host's memory, so that other groups cannot displace it. */
+    /**
+     * Each replica may cache this much result data outside the host's budget, so that other groups cannot displace it.
+     */
     private static final long OWN_DATA_BYTES = 4L << 10;
 
     private static final long MIN_SWEEP_BYTES = 4L << 10;
@@ -32,7 +34,10 @@ final class SessionResults {
     private final SessionTable table;
     private final MemoryBudget memory;
 
-    /** One row per result, in log order. Every replica adds one per command, so rows are not objects. */
+    /**
+     * One row of {@link #FIELDS} longs per result, in log order. Rows are not objects, because every replica adds a
+     * row for each command.
+     */
     private long[] rows = {};
 
     private byte[] @Nullable [] rowData = {};
@@ -40,7 +45,7 @@ final class SessionResults {
     private long bytes;
     private long dataBytes;
     private long sweepAtBytes = MIN_SWEEP_BYTES;
-    /** What is taken from {@link #memory}. Changed under the lock, because any thread may close. */
+    /** The bytes reserved from {@link #memory}. Changed under the lock, because any thread may call {@link #close}. */
     private volatile long chargedBytes;
 
     private boolean closed;
@@ -85,7 +90,10 @@ final class SessionResults {
         return charge(dataBytes + length);
     }
 
-    /** Takes or returns memory so that it covers data of this length. Returns false if the host has too little. */
+    /**
+     * Adjusts the reservation in the host's budget to cover {@code length} bytes of data. Returns false if the budget
+     * is too small.
+     */
     private boolean charge(long length) {
         long wanted = Math.max(0, length - OWN_DATA_BYTES);
         if (wanted == chargedBytes) {
@@ -109,7 +117,10 @@ final class SessionResults {
         }
     }
 
-    /** Called before the replica sleeps. Sleeping replicas keep at most half of the host's memory from the others. */
+    /**
+     * Evicts result data before the replica sleeps, if over half of the host's budget is in use. Sleeping replicas
+     * thus hold at most half of the budget.
+     */
     void shrink() {
         if (chargedBytes > 0 && memory.reservedBytes() > memory.limitBytes() / 2) {
             removeIf(i -> rowData[i] != null && dataBytes > OWN_DATA_BYTES);
@@ -158,7 +169,10 @@ final class SessionResults {
         return OVERHEAD_BYTES + (data == null ? 0L : data.length);
     }
 
-    /** Duplicates are rare and recent, so a scan from the end is enough. */
+    /**
+     * Returns the cached result of a command; null if there is none. Duplicates are rare and recent, so a scan from
+     * the end is enough.
+     */
     @Nullable
     ProposalResult find(long sessionId, long sequence) {
         for (int i = size - 1; i >= 0; i--) {

@@ -27,12 +27,12 @@ final class StateHashes {
         running--;
     }
 
-    /** Call this between {@link #enter} and {@link #leave}. */
+    /** Queues a hash. Call between {@link #enter} and {@link #leave}. */
     synchronized void add(Runnable hash) {
         queued.add(hash);
     }
 
-    /** As {@link #enter}, for a queued hash. After false, the closing thread runs the hash. */
+    /** As {@link #enter}, for a queued hash. If this returns false, the closing thread runs the hash. */
     synchronized boolean take(Runnable hash) {
         return !closing && queued.remove(hash) && enter();
     }

@@ -48,7 +48,8 @@ final class Forwarding {
         } else if (request instanceof GroupCallRequest<?> call) {
             return new HostRequest.CallGroup(requestId, groupId, groupUid, timeoutMs, call.call());
         } else if (request instanceof HostCallRequest call) {
-            // Every release refuses a call for an unused group on the step worker, without waiting for user code.
+            // A probe is a call for an unused group id. Every release refuses that on its step worker, without waiting
+            // for user code.
             return call.isProbe()
                     ? new HostRequest.CallGroup(requestId, groupId, 0, timeoutMs, new GroupCall.FindLeader())
                     : new HostRequest.CallHost(requestId, timeoutMs, call.service(), call.payload());

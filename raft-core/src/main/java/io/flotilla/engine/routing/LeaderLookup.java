@@ -175,8 +175,8 @@ final class LeaderLookup {
     }
 
     /**
-     * A connected host drops requests until it has persisted this host's store incarnation. A host that is not connected
-     * counts as accepting, because sending to it fails at once.
+     * Whether requests can be forwarded to that host. A connected host drops them until it has persisted this host's
+     * store incarnation. A disconnected host counts as accepting, because sending to it fails at once.
      */
     private boolean acceptsRequests(String leaderHost) {
         return !leaderHost.isEmpty()

@@ -165,7 +165,7 @@ public final class PeerRequestServer {
         }
     }
 
-    /** A host call holds a permit while it waits for an apply thread. */
+    /** Runs a host call on an apply thread. The call holds a memory permit while it waits for that thread. */
     private void serveHostCall(HostRequest.CallHost call, String fromHost) {
         HostCallRequest local = new HostCallRequest(fromHost, call.service(), call.request(), timeoutNs(call));
         respondWhenDone(local, call, fromHost, result -> HostCallCodec.encodeResult(call.requestId(), result));
@@ -184,8 +184,8 @@ public final class PeerRequestServer {
         Membership current = replica.raft().membership();
         KnownStores stores = peers.stores(replica.raft(), current);
         if (change.isConditional() && RaftNode.leadsTo(current, change.target(), stores)) {
-            // The sender asks for the same hosts, so it knows another store for one of them and will never accept this
-            // one.
+            // The target looks unchanged here, so the sender must know a different store for one of its hosts, and
+            // will never accept the store that is bound here. Treat such unconfirmed members as lost.
             stores = peers.incarnations()
                     .storesWithoutUnconfirmedBindings(replica.raft(), current)
                     .at(stores.addresses());
@@ -213,7 +213,7 @@ public final class PeerRequestServer {
 
     private <T extends @Nullable Object> void respondWhenDone(
             TimedRequest<T> local, HostRequest request, String fromHost, Function<T, HostResponse> toResponse) {
-        // A drain waits for these two kinds.
+        // Proposals and group calls are counted, because a drain waits for them.
         int counted = local instanceof Proposal || local instanceof GroupCallRequest ? 1 : 0;
         received += counted;
         serving.addAndGet(counted);
@@ -231,7 +231,7 @@ public final class PeerRequestServer {
         respond(fromHost, ForwardedFailure.toResponse(request.requestId(), cause));
     }
 
-    /** Any thread. The response leaves in the worker's current iteration, or else in the next. */
+    /** Sends a response in the worker's current iteration, or else in the next. May be called on any thread. */
     private void respond(String toHost, HostResponse response) {
         if (outbound.isInIteration() && !host.peers().incarnations().isOwn(toHost)) {
             outbound.send(toHost, response);

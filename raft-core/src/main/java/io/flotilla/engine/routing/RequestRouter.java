@@ -71,9 +71,11 @@ import org.jspecify.annotations.Nullable;
 public final class RequestRouter {
     /** The most requests in each of the states that no memory permit bounds. */
     private static final int MAX_WAITING = 65_536;
-    /** With more waiting groups than this, each poll retries the next ones in turn. */
+    /** Each poll retries the waiting requests of at most this many groups, round robin. */
     private static final int GROUPS_PER_POLL = 256;
-    /** Queued transfers tend to share a deadline, and failing all at once would delay the worker's pulses. */
+    /**
+     * Limits the queued transfers that one poll fails. Many share a deadline, and failing all would delay the pulses.
+     */
     private static final int TRANSFER_TIMEOUTS_PER_POLL = 2048;
     /** The low bits of a request id name the step worker that awaits the response. */
     private static final int WORKER_BITS = 8;
@@ -179,7 +181,7 @@ public final class RequestRouter {
             awaitReady(replica, ready);
         } else if (request instanceof TransferRequest transfer
                 && !transfers.tryStart(replica, transfer, table.count(TRANSFER_QUEUED) > 0)) {
-            // The leader may sleep until its turn.
+            // The leader is not woken until its transfer leaves the queue.
             failIfRefused(request, tryEnqueue(TRANSFER_QUEUED, nextTransferPosition++, new Entry(transfer)));
         } else if (groups.policy().onRequest(replica, request)) {
             deliver(request, replica);
@@ -218,7 +220,10 @@ public final class RequestRouter {
         userCode.run(() -> call.follow(result));
     }
 
-    /** Wakes no replica, so that waiting for all groups after a start does not defeat the pacing of their elections. */
+    /**
+     * Waits for a replica to be ready without waking it, so that waiting for all groups does not defeat election
+     * pacing.
+     */
     private void awaitReady(Replica replica, ReadyRequest ready) {
         if (replica.sleep().phase == SleepState.Phase.ASLEEP) {
             userCode.run(() -> ready.answer(null));
@@ -231,7 +236,7 @@ public final class RequestRouter {
         }
     }
 
-    /** A replica that restores a snapshot serves nothing, but its leader can take routed requests. */
+    /** Forwards or queues a request, because the local replica is restoring a snapshot and cannot serve it. */
     private void dispatchDuringInstall(Request request, Replica replica) {
         if (request instanceof RoutedRequest<?> routed
                 && routed.routing() != Routing.LOCAL_ONLY
@@ -297,7 +302,7 @@ public final class RequestRouter {
         failIfRefused(request, tryWaitForLeader(request));
     }
 
-    /** Returns null, or the reason why the request cannot wait. So do the other {@code try} methods. */
+    /** Queues a request. Like the other {@code try} methods, returns null on success, and otherwise the error. */
     private @Nullable FlotillaException tryWaitForLeader(Request request) {
         if (!mayWaitForLeader(request)) {
             return new FlotillaException.NoLeader(request.groupId());
@@ -502,7 +507,7 @@ public final class RequestRouter {
 
     // ---- failures and deadlines -------------------------------------------------------------------------------------
 
-    /** Fails a request, unless it has had no effect, only lacks a reachable leader, and may wait for one. */
+    /** Fails a request, or queues it again if it had no effect, failed only for lack of a leader, and may wait. */
     public void fail(Request request, FlotillaException cause) {
         lookup.evict(request.groupId()); // the leader may be cut off, stopped or gone
         if (request instanceof ChunkRequest) {

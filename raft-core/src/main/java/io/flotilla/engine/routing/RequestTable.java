@@ -42,7 +42,7 @@ final class RequestTable {
     private static final class Queues {
         final TreeMap<Long, List<Entry>> byKey = new TreeMap<>();
         int count;
-        /** No entry has an earlier deadline. */
+        /** A lower bound on the deadlines of the entries. */
         long earliestDeadlineNs = Long.MAX_VALUE;
     }
 
