@@ -64,7 +64,10 @@ final class EngineShutdown {
         run("close the transport", context.transport()::close);
     }
 
-    /** Closes the state machines on the apply threads, and stops all threads for user code. A thread that hangs is abandoned. */
+    /**
+     * Closes the state machines on the apply threads, and stops all threads for user code. A thread that hangs is
+     * abandoned.
+     */
     void stopUserCode(List<Runnable> closeMachines) {
         boolean ended =
                 attempt("stop snapshots", () -> context.snapshotThreads().stop(STOP_TIMEOUT_MS, cause));

@@ -196,7 +196,8 @@ final class RollbackDetector implements LogWriter.Companion {
     }
 
     /**
-     * Sends this host's store position to all peers, about once a second. A peer drops this host's messages until it has received the position.
+     * Sends this host's store position to all peers, about once a second. A peer drops this host's messages until it
+     * has received the position.
      */
     void sendStorePosition(Outbound outbound) {
         HostMessage.StoreAt now = new HostMessage.StoreAt(history.position());

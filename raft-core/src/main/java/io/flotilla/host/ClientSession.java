@@ -30,7 +30,10 @@ final class ClientSession implements Session {
     private final long groupId;
     private final long id;
     private final long token;
-    /** A ring with the state of each sequence number in {@code [lowest, next)}. Its monitor guards the ring, {@link #lowest} and {@link #next}. */
+    /**
+     * A ring with the state of each sequence number in {@code [lowest, next)}. Its monitor guards the ring,
+     * {@link #lowest} and {@link #next}.
+     */
     private final byte[] states = new byte[Limits.SESSION_WINDOW];
 
     private long lowest = 1;

@@ -57,13 +57,13 @@ public final class ConsistencyChecks {
         long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
         return Futures.then(
                 calls.useFeature(groupId, GroupFeatures.SESSIONS, 0, timeout)
-                        .thenCompose(nothing -> calls.membership(groupId, until(deadlineNs))),
+                        .thenCompose(nothing -> calls.membership(groupId, timeUntil(deadlineNs))),
                 entry -> check(groupId, entry.membership(), deadlineNs));
     }
 
     private CompletableFuture<ConsistencyReport> check(long groupId, Membership membership, long deadlineNs) {
         long token = calls.nextToken();
-        long leftNs = until(deadlineNs).toNanos();
+        long leftNs = timeUntil(deadlineNs).toNanos();
         byte[] expect = ByteBuffer.allocate(3 * Long.BYTES)
                 .putLong(groupId)
                 .putLong(token)
@@ -80,10 +80,10 @@ public final class ConsistencyChecks {
         return Futures.settled(answers.values())
                 .thenCompose(all -> new SessionProposal(
                                 requests, groupId, Markers.entry(token), RetriedRequest.Effect.READ_ONLY)
-                        .start(until(deadlineNs).toNanos()))
+                        .start(timeUntil(deadlineNs).toNanos()))
                 .thenCompose(marked -> {
                     answers.replaceAll((host, expected) -> expected.thenCompose(nothing -> SilenceWatch.watch(
-                            engine, requests, host, hosts.call(host, COLLECT, collect, until(deadlineNs)))));
+                            engine, requests, host, hosts.call(host, COLLECT, collect, timeUntil(deadlineNs)))));
                     return Futures.settled(answers.values());
                 })
                 .thenApply(all -> report(groupId, answers));
@@ -113,7 +113,7 @@ public final class ConsistencyChecks {
         return new ConsistencyReport(groupId, index, hashes, failures);
     }
 
-    private Duration until(long deadlineNs) {
+    private Duration timeUntil(long deadlineNs) {
         return Duration.ofNanos(deadlineNs - requests.nowNs());
     }
 

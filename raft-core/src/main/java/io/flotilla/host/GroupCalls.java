@@ -72,7 +72,7 @@ public final class GroupCalls {
 
     /** A read on the leader that the metrics do not count. */
     public CompletableFuture<byte @Nullable []> query(long groupId, byte[] query, boolean lease, Duration timeout) {
-        return retried(groupId, new GroupCall.Query(query.clone(), lease), Effect.READ_ONLY, timeout);
+        return callWithRetries(groupId, new GroupCall.Query(query.clone(), lease), Effect.READ_ONLY, timeout);
     }
 
     long nextToken() {
@@ -82,14 +82,14 @@ public final class GroupCalls {
     }
 
     public CompletableFuture<LeaderInfo> findLeader(long groupId, Duration timeout) {
-        return retried(groupId, new GroupCall.FindLeader(), Effect.READ_ONLY, timeout);
+        return callWithRetries(groupId, new GroupCall.FindLeader(), Effect.READ_ONLY, timeout);
     }
 
     public CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
         if (replicas.member(groupId) != null) {
             return requests.submit(new MembershipRequest(groupId, Request.timeoutNs(timeout)));
         }
-        return retried(groupId, new GroupCall.ReadMembership(), Effect.READ_ONLY, timeout);
+        return callWithRetries(groupId, new GroupCall.ReadMembership(), Effect.READ_ONLY, timeout);
     }
 
     /** Submits a membership change, unless the hosts that it names are invalid. */
@@ -117,13 +117,13 @@ public final class GroupCalls {
 
     /** Submits a valid membership change on the leader's host, even if this host has a replica. */
     public CompletableFuture<Membership> changeOnLeader(long groupId, MembershipEdit edit, Duration timeout) {
-        return once(groupId, new GroupCall.Change(edit), timeout);
+        return callOnce(groupId, new GroupCall.Change(edit), timeout);
     }
 
     public CompletableFuture<@Nullable Void> transfer(long groupId, long replicaId, Duration timeout) {
         return replicas.member(groupId) != null
                 ? requests.submit(new TransferRequest(groupId, replicaId, Request.timeoutNs(timeout), false))
-                : once(groupId, new GroupCall.Transfer(replicaId, ""), timeout);
+                : callOnce(groupId, new GroupCall.Transfer(replicaId, ""), timeout);
     }
 
     public CompletableFuture<@Nullable Void> transfer(long groupId, String hostId, Duration timeout) {
@@ -136,7 +136,7 @@ public final class GroupCalls {
         // A lagging replica may not know the voter yet, so the leader decides.
         return voter != 0
                 ? transfer(groupId, voter, timeout)
-                : once(groupId, new GroupCall.Transfer(0, hostId), timeout);
+                : callOnce(groupId, new GroupCall.Transfer(0, hostId), timeout);
     }
 
     /**
@@ -144,7 +144,7 @@ public final class GroupCalls {
      * blocks no writes.
      */
     public CompletableFuture<@Nullable Void> transferIfResponsive(long groupId, String hostId, Duration timeout) {
-        return once(groupId, new GroupCall.Transfer(GroupCall.Transfer.IF_RESPONSIVE, hostId), timeout);
+        return callOnce(groupId, new GroupCall.Transfer(GroupCall.Transfer.IF_RESPONSIVE, hostId), timeout);
     }
 
     /** The id of the voter on a host; 0 if there is none. */
@@ -157,7 +157,7 @@ public final class GroupCalls {
     }
 
     CompletableFuture<@Nullable Void> useFeature(long groupId, long feature, int leaseMs, Duration timeout) {
-        return retried(groupId, new GroupCall.UseFeature(feature, leaseMs), Effect.NONE_YET, timeout);
+        return callWithRetries(groupId, new GroupCall.UseFeature(feature, leaseMs), Effect.NONE_YET, timeout);
     }
 
     private boolean uses(long groupId, long feature) {
@@ -188,7 +188,7 @@ public final class GroupCalls {
         return proposal.start(Request.timeoutNs(timeout));
     }
 
-    private <R extends @Nullable Object> CompletableFuture<R> retried(
+    private <R extends @Nullable Object> CompletableFuture<R> callWithRetries(
             long group, GroupCall<R> call, Effect effect, Duration timeout) {
         return new RetriedRequest<R>(requests, group, effect) {
             @Override
@@ -198,7 +198,8 @@ public final class GroupCalls {
         }.start(Request.timeoutNs(timeout));
     }
 
-    private <R extends @Nullable Object> CompletableFuture<R> once(long groupId, GroupCall<R> call, Duration timeout) {
+    private <R extends @Nullable Object> CompletableFuture<R> callOnce(
+            long groupId, GroupCall<R> call, Duration timeout) {
         GroupCallRequest<R> request =
                 new GroupCallRequest<>(groupId, call, Request.timeoutNs(timeout), Routing.FORWARD);
         requests.offer(request);

@@ -179,12 +179,12 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
-        return failing(() -> lifecycle.stop(groupId));
+        return catchIntoFuture(() -> lifecycle.stop(groupId));
     }
 
     @Override
     public CompletableFuture<@Nullable Void> resume(long groupId) {
-        return failing(() -> {
+        return catchIntoFuture(() -> {
             lifecycle.requireOpen();
             return lifecycle.resume(groupId);
         });
@@ -240,7 +240,7 @@ public final class HostGroups implements Groups {
     @Override
     public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
         Objects.requireNonNull(hostId, "hostId");
-        return failing(() -> {
+        return catchIntoFuture(() -> {
             requests.requirePossibleMember(groupId, hostId);
             return calls.change(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
         });
@@ -273,7 +273,8 @@ public final class HostGroups implements Groups {
     }
 
     /** Turns an error that the call throws into a failed future. */
-    private static <T extends @Nullable Object> CompletableFuture<T> failing(Supplier<CompletableFuture<T>> call) {
+    private static <T extends @Nullable Object> CompletableFuture<T> catchIntoFuture(
+            Supplier<CompletableFuture<T>> call) {
         try {
             return call.get();
         } catch (FlotillaException e) {

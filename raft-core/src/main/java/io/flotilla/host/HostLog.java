@@ -29,8 +29,8 @@ public final class HostLog implements HostListener {
     private static final long START_NS = TimeUnit.SECONDS.toNanos(60);
 
     /**
-     * For each waiting replica, the warning about a slow start is postponed: by the first constant if elections have
-     * stopped progressing, and by the second in total.
+     * The time without a first election that is tolerated grows by this much for each waiting replica. Likewise,
+     * {@link #START_NS} grows by {@link #START_PER_REPLICA_NS} for each replica.
      */
     private static final long PAUSE_PER_REPLICA_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
@@ -122,21 +122,21 @@ public final class HostLog implements HostListener {
         }
         lastNs = nowNs;
         if (!won.isEmpty()) {
-            LOG.info("became leader of {} (now leading {})", named(won), led.size());
+            LOG.info("became leader of {} (now leading {})", describeGroups(won), led.size());
         }
         if (!lost.isEmpty()) {
-            LOG.info("no longer leader of {} (now leading {})", named(lost), led.size());
+            LOG.info("no longer leader of {} (now leading {})", describeGroups(lost), led.size());
         }
         if (!removed.isEmpty()) {
-            LOG.warn("this host was removed from {}", named(removed));
+            LOG.warn("this host was removed from {}", describeGroups(removed));
         }
         won.clear();
         lost.clear();
         removed.clear();
-        writePauses(nowNs, groups);
+        logOutages(nowNs, groups);
     }
 
-    private void writePauses(long nowNs, Map<Long, ReplicaStatus> groups) {
+    private void logOutages(long nowNs, Map<Long, ReplicaStatus> groups) {
         SortedSet<Long> waiting = new TreeSet<>();
         boolean paused = nowNs - startedNs >= GRACE_NS + unserved.size() * PAUSE_PER_REPLICA_NS;
         long startNs = START_NS + groups.size() * START_PER_REPLICA_NS;
@@ -153,17 +153,20 @@ public final class HostLog implements HostListener {
         }
         logged.addAll(waiting);
         if (!restored.isEmpty()) {
-            LOG.info("service restored for {}", named(restored));
+            LOG.info("service restored for {}", describeGroups(restored));
             restored.clear();
         }
         if (!waiting.isEmpty()) {
             ReplicaStatus first = groups.get(waiting.first());
             String why = first == null ? "" : first.text();
-            LOG.warn("cannot serve {}; {}", named(waiting), waiting.size() == 1 ? why : "status of the first: " + why);
+            LOG.warn(
+                    "cannot serve {}; {}",
+                    describeGroups(waiting),
+                    waiting.size() == 1 ? why : "status of the first: " + why);
         }
     }
 
-    private static String named(SortedSet<Long> groups) {
+    private static String describeGroups(SortedSet<Long> groups) {
         String some = groups.stream().limit(NAMED).map(HostLog::name).collect(Collectors.joining(", "));
         return (groups.size() == 1 ? "group " : groups.size() + " groups: ")
                 + some

@@ -87,24 +87,24 @@ public final class HostMonitor implements EngineAgent {
         if (nowNs - nextLookNs < 0) {
             return 0;
         }
-        look();
+        poll();
         log.write(nowNs, statuses);
         nextLookNs = clock.nanoTime() + LOOK_NS;
         return 0;
     }
 
-    private void look() {
+    private void poll() {
         boolean full = engine.isStoreFull();
         if (full != isFull) {
             isFull = full;
-            tell(full ? HostListener::onStoreFull : HostListener::onStoreHasSpace);
+            notifyListeners(full ? HostListener::onStoreFull : HostListener::onStoreHasSpace);
         }
-        transport.connections().forEach(this::lookAt);
-        replicas.takeChanges().forEach(this::lookAtGroup);
-        engine.destroyed().takeUnreported().forEach(group -> tell(each -> each.onGroupDestroyed(group)));
+        transport.connections().forEach(this::pollConnection);
+        replicas.takeChanges().forEach(this::pollGroup);
+        engine.destroyed().takeUnreported().forEach(group -> notifyListeners(each -> each.onGroupDestroyed(group)));
     }
 
-    private void lookAtGroup(long group) {
+    private void pollGroup(long group) {
         ReplicaHandle handle = replicas.get(group);
         if (handle == null) {
             reported.remove(group);
@@ -123,11 +123,11 @@ public final class HostMonitor implements EngineAgent {
         }
     }
 
-    private void lookAt(String host, Transport.ConnectionInfo connection) {
+    private void pollConnection(String host, Transport.ConnectionInfo connection) {
         if (connection.connected()) {
             disconnected.remove(host);
             if (connected.add(host)) {
-                tell(each -> each.onConnected(host));
+                notifyListeners(each -> each.onConnected(host));
             }
             return;
         }
@@ -136,7 +136,7 @@ public final class HostMonitor implements EngineAgent {
         boolean lasts = sinceNs != null && !sinceNs.equals(REPORTED) && nextLookNs - sinceNs >= GRACE_NS;
         if (isLost || lasts) {
             disconnected.put(host, REPORTED);
-            tell(each -> each.onDisconnected(host, connection.lastProblem()));
+            notifyListeners(each -> each.onDisconnected(host, connection.lastProblem()));
         }
     }
 
@@ -144,16 +144,16 @@ public final class HostMonitor implements EngineAgent {
         long group = handle.config().groupId();
         long replica = handle.config().replicaId();
         if (before == null ? now.leader().isKnown() : !now.leader().equals(before.leader())) {
-            tell(each -> each.onLeaderChanged(now.leader()));
+            notifyListeners(each -> each.onLeaderChanged(now.leader()));
         }
         if (now.isReady() && (before == null || !before.isReady())) {
-            tell(each -> each.onReplicaReady(group, replica));
+            notifyListeners(each -> each.onReplicaReady(group, replica));
         }
         if (now.isRemoved() && (before == null || !before.isRemoved())) {
-            tell(each -> each.onReplicaRemoved(group, replica));
+            notifyListeners(each -> each.onReplicaRemoved(group, replica));
         }
         if (now.hasFailed() && (before == null || !before.hasFailed())) {
-            tell(each -> each.onReplicaFailed(group, replica, now.text()));
+            notifyListeners(each -> each.onReplicaFailed(group, replica, now.text()));
         }
     }
 
@@ -167,18 +167,18 @@ public final class HostMonitor implements EngineAgent {
         Reported now = new Reported(membership.index(), snapshot == null ? 0 : snapshot.index(), handle.firstIndex());
         Reported before = Objects.requireNonNullElse(reported.put(group, now), new Reported(0, 0, 1));
         if (now.membership > before.membership) {
-            tell(each -> each.onMembershipChanged(group, membership));
+            notifyListeners(each -> each.onMembershipChanged(group, membership));
         }
         if (snapshot != null && now.snapshot != before.snapshot) {
-            tell(each ->
+            notifyListeners(each ->
                     each.onSnapshot(new SnapshotInfo(group, snapshot.index(), snapshot.term(), snapshot.length())));
         }
         if (now.first > before.first) {
-            tell(each -> each.onLogCompacted(group, now.first));
+            notifyListeners(each -> each.onLogCompacted(group, now.first));
         }
     }
 
-    private void tell(Consumer<HostListener> change) {
+    private void notifyListeners(Consumer<HostListener> change) {
         change.accept(log);
         if (listener != null) {
             try {

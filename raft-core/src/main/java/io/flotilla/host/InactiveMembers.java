@@ -75,7 +75,7 @@ public final class InactiveMembers {
                 return CompletableFuture.completedFuture(result);
             }
             ReplicaKey key = new ReplicaKey(groupId, id);
-            return ask(hostId, key, deadlineNs)
+            return askIfInactive(hostId, key, deadlineNs)
                     .thenCompose(inactive -> inactive
                             ? replace(key, hostId, edit, deadlineNs).exceptionally(cause -> {
                                 throw finishLater(key, hostId, edit, Futures.typed(cause));
@@ -86,7 +86,7 @@ public final class InactiveMembers {
 
     private CompletableFuture<Membership> replace(ReplicaKey key, String hostId, MembershipEdit edit, long deadlineNs) {
         return remove(key, hostId, deadlineNs)
-                .thenCompose(removed -> calls.change(key.groupId(), edit, until(deadlineNs)));
+                .thenCompose(removed -> calls.change(key.groupId(), edit, timeUntil(deadlineNs)));
     }
 
     /**
@@ -116,12 +116,12 @@ public final class InactiveMembers {
      * Asks a host whether its replica is inactive. Yields false if the host does not answer, because it is down or
      * runs an older release.
      */
-    private CompletableFuture<Boolean> ask(String hostId, ReplicaKey key, long deadlineNs) {
+    private CompletableFuture<Boolean> askIfInactive(String hostId, ReplicaKey key, long deadlineNs) {
         byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(key.groupId())
                 .putLong(key.replicaId())
                 .array();
-        Duration timeout = until(engine.clock().nanoTime()
+        Duration timeout = timeUntil(engine.clock().nanoTime()
                 + Math.min(ANSWER_TIMEOUT_NS, deadlineNs - engine.clock().nanoTime()));
         return hostCalls
                 .call(hostId, SERVICE, request, timeout)
@@ -133,20 +133,20 @@ public final class InactiveMembers {
      * concurrent call has added.
      */
     private CompletableFuture<Membership> remove(ReplicaKey key, String hostId, long deadlineNs) {
-        return calls.membership(key.groupId(), until(deadlineNs)).thenCompose(current -> {
+        return calls.membership(key.groupId(), timeUntil(deadlineNs)).thenCompose(current -> {
             if (unrecordedMemberOn(current.membership(), hostId) != key.replicaId()) {
                 return CompletableFuture.completedFuture(current.membership());
             }
             MembershipEdit without = new MembershipEdit.Replace(
                     new MembershipEdit.OneHost(hostId, null).targetOf(current.membership()), current.index());
-            return calls.change(key.groupId(), without, until(deadlineNs))
+            return calls.change(key.groupId(), without, timeUntil(deadlineNs))
                     .exceptionallyCompose(cause -> Futures.typed(cause) instanceof FlotillaException.MembershipChanged
                             ? remove(key, hostId, deadlineNs)
                             : CompletableFuture.failedFuture(cause));
         });
     }
 
-    private Duration until(long deadlineNs) {
+    private Duration timeUntil(long deadlineNs) {
         return Duration.ofNanos(Math.max(1, deadlineNs - engine.clock().nanoTime()));
     }
 

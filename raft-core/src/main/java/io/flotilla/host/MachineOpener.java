@@ -199,7 +199,10 @@ public final class MachineOpener {
         }
     }
 
-    /** Closes a replica's state machine now, or when its current call returns. The future completes when all calls to the state machine have returned. */
+    /**
+     * Closes a replica's state machine now, or when its current call returns. The future completes when all calls to
+     * the state machine have returned.
+     */
     public static CompletableFuture<@Nullable Void> release(ReplicaHandle handle) {
         if (!handle.machine().closeWhenIdle(() -> close(handle.key(), handle.machine()::close))) {
             LOG.warn("{} state machine is still busy; it will be closed when the call returns", handle.key());

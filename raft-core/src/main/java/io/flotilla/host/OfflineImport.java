@@ -69,7 +69,7 @@ public final class OfflineImport {
                             + " on host \"" + host.config.hostId() + "\", not " + founders);
         }
         ReplicaStarter.requireValidHosts(founding);
-        requireNone(groupId, founding.replicaId());
+        requireNoReplica(groupId, founding.replicaId());
         SnapshotImport imported = source.apply(FileSnapshotStorage.of(host.config));
         SnapshotRecord snapshot = imported.snapshot();
         ReplicaKey key = new ReplicaKey(groupId, founding.replicaId());
@@ -90,7 +90,7 @@ public final class OfflineImport {
         return new SnapshotInfo(groupId, snapshot.index(), snapshot.term(), snapshot.length());
     }
 
-    private void requireNone(long groupId, long replicaId) {
+    private void requireNoReplica(long groupId, long replicaId) {
         if (host.records.containsKey(RecordKeys.groupKey(groupId))) {
             throw new FlotillaException.InvalidRequest(
                     "group " + groupId + " already has a replica on this host, with id "

@@ -81,7 +81,7 @@ public final class OfflineRepair {
                 log.terms().lastTerm(),
                 log.hardState().commit(),
                 before,
-                alone(key.replicaId(), before),
+                soleMembership(key.replicaId(), before),
                 obstacle(log, before));
     }
 
@@ -109,7 +109,7 @@ public final class OfflineRepair {
         return recorded.isEmpty() ? List.of(new MembershipEntry(1, 1, group.initialMembership())) : recorded;
     }
 
-    private Membership alone(long replicaId, Membership before) {
+    private Membership soleMembership(long replicaId, Membership before) {
         Member known = before.members().get(replicaId);
         String address = known == null ? "" : known.address();
         Member only = new Member(

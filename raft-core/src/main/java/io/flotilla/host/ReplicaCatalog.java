@@ -261,7 +261,10 @@ public final class ReplicaCatalog {
         return tombstone == null ? 0 : tombstone.replicaId();
     }
 
-    /** Whether the tombstone of that group id belongs to the group with {@code groupUid}, and not to an earlier group with the same id. */
+    /**
+     * Whether the tombstone of that group id belongs to the group with {@code groupUid}, and not to an earlier group
+     * with the same id.
+     */
     synchronized boolean wasRemoved(long groupId, long groupUid) {
         RemovedRecord tombstone = removed.get(groupId);
         return tombstone != null && tombstone.groupUid() == groupUid;

@@ -97,7 +97,7 @@ public final class ReplicaLifecycle {
                 return; // the resolver has already started this replica for an invitation
             }
             if (before != null && (!before.isJoining() || !joins)) {
-                throw occupied(groupId, before);
+                throw occupiedError(groupId, before);
             }
             if (before != null && before.state() == State.OPENING) {
                 return; // a repeated join whose invitation has already arrived
@@ -166,7 +166,7 @@ public final class ReplicaLifecycle {
         }
     }
 
-    private FlotillaException occupied(long groupId, ReplicaSlot slot) {
+    private FlotillaException occupiedError(long groupId, ReplicaSlot slot) {
         ReplicaHandle handle = replicas.get(groupId);
         String state;
         if (slot.state() == State.STOPPING) {
@@ -384,7 +384,7 @@ public final class ReplicaLifecycle {
             ReplicaSlot before = slots.get(groupId);
             if (entry == null || before != null) {
                 return CompletableFuture.failedFuture(
-                        before != null ? occupied(groupId, before) : new FlotillaException.UnknownGroup(groupId));
+                        before != null ? occupiedError(groupId, before) : new FlotillaException.UnknownGroup(groupId));
             }
             ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null); // never opened
             deleted = slot.beginStopping();

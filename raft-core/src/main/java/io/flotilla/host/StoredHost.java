@@ -103,7 +103,7 @@ public final class StoredHost {
             try {
                 known = identify();
             } catch (LogDbException e) {
-                throw unwritten(e);
+                throw writeFailed(e);
             }
             identity = known;
         }
@@ -124,7 +124,7 @@ public final class StoredHost {
         try {
             store.save(batch);
         } catch (LogDbException e) {
-            throw unwritten(e);
+            throw writeFailed(e);
         }
         for (RecordWrite write : batch.records()) {
             byte[] value = write.value();
@@ -136,7 +136,7 @@ public final class StoredHost {
         }
     }
 
-    private static FlotillaException unwritten(LogDbException cause) {
+    private static FlotillaException writeFailed(LogDbException cause) {
         return new FlotillaException.Unavailable(
                 Outcome.UNKNOWN, "the log store cannot be written: " + cause.getMessage(), cause);
     }

@@ -66,7 +66,10 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
         return read(RecordKeys.snapshotKey(log.key().groupId()), StoredRecord.SnapshotRecord.class);
     }
 
-    /** Returns the writes that drop the entries up to {@code applied} and an older snapshot. The batch is empty if the log cannot be truncated there. */
+    /**
+     * Returns the writes that drop the entries up to {@code applied} and an older snapshot. The batch is empty if the
+     * log cannot be truncated there.
+     */
     public WriteBatch truncate(long applied, boolean hasSessions) throws LogDbException {
         WriteBatch batch = new WriteBatch();
         long groupId = log.key().groupId();

@@ -10,9 +10,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evens out replicas or leaderships. It repeatedly moves one replica or leadership from the most loaded host to a host with at least two
- * fewer. If constraints forbid every direct move, a breadth-first search finds a chain of moves through other hosts.
- * Each step lowers the sum of the squared loads, so it ends.
+ * Evens out replicas or leaderships. It repeatedly moves one replica or leadership from the most loaded host to a host
+ * with at least two fewer. If constraints forbid every direct move, a breadth-first search finds a chain of moves
+ * through other hosts. Each step lowers the sum of the squared loads, so it ends.
  */
 final class LoadSpreader {
     private record Step(

@@ -106,18 +106,18 @@ public final class ProposalLimit implements MemoryLimit {
 
     private synchronized void returnSparePortions() {
         long before = state.get();
-        long kept = kept(before);
+        long kept = portionsToKeep(before);
         while (kept < before / ONE_PORTION) {
             if (state.compareAndSet(before, (kept * ONE_PORTION) | (before & BYTES_MASK))) {
                 memory.release((before / ONE_PORTION - kept) * PORTION_BYTES);
                 return;
             }
             before = state.get();
-            kept = kept(before);
+            kept = portionsToKeep(before);
         }
     }
 
-    private long kept(long now) {
+    private long portionsToKeep(long now) {
         return retired ? 0 : portions(now & BYTES_MASK);
     }
 

@@ -70,7 +70,7 @@ public final class SnapshotOffers {
             return;
         }
         SnapshotRecord begun = services.begunSnapshot(replica, host);
-        SnapshotRecord offered = begun != null && isFollowedByLog(begun.index()) ? begun : usable();
+        SnapshotRecord offered = begun != null && isFollowedByLog(begun.index()) ? begun : usableSnapshot();
         if (offered == null) {
             snapshots.requestForMember();
             return;
@@ -123,7 +123,7 @@ public final class SnapshotOffers {
     }
 
     /** The newest local snapshot; null if the log does not continue from it, or it is damaged. */
-    private @Nullable SnapshotRecord usable() {
+    private @Nullable SnapshotRecord usableSnapshot() {
         SnapshotRecord newest = replica.handle().snapshot();
         return newest == null || !isFollowedByLog(newest.index()) || snapshots.isDamaged(newest) ? null : newest;
     }
@@ -170,7 +170,7 @@ public final class SnapshotOffers {
         if (raft.leaderId() == 0 || replica.handle().isWitness() || !fromHost.equals(replica.hostOf(raft.leaderId()))) {
             return;
         }
-        SnapshotRecord newest = usable();
+        SnapshotRecord newest = usableSnapshot();
         if (newest == null || newest.index() < wanted.index()) {
             snapshots.requestForMember();
             return;

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: {@link #apply} and {@link #sync} are called by one thread at a time, because the engine has at most
  * one apply task per replica in flight. Any thread may call lookups. One other thread calls {@link #prepareSnapshot}
- * and {@link #saveSnapshot}. The engine applies nothing while {@code prepareSnapshot} runs, and for an {@code IN_MEMORY} state machine, until {@code saveSnapshot} has returned.
+ * and {@link #saveSnapshot}. The engine applies nothing while {@code prepareSnapshot} runs, and for an
+ * {@code IN_MEMORY} state machine, until {@code saveSnapshot} has returned.
  */
 public final class ReplicaMachine {
     /** Receives the results of a batch, in index order. */

@@ -119,7 +119,8 @@ final class ElectionPacer {
     }
 
     /**
-     * Passes queued replicas to {@code wake} while slots are free. Replicas that no longer need to be woken are dropped.
+     * Passes queued replicas to {@code wake} while slots are free. Replicas that no longer need to be woken are
+     * dropped.
      *
      * @param backlogNs postpones the expiry of slots, as it postpones the timeouts of their elections
      */

@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * io.flotilla.raft.Suspension}.
  *
  * <p>Replicas that support each other ({@link SupportAgreements}) fall asleep on their own, and any request or message
- * wakes them. If a member's host lacks the support feature, an idle leader adds a sleep offer to its heartbeats instead. The
- * member sleeps and accepts, and the leader sleeps last. Such a pair cannot stay half asleep: an awake leader repeats its
- * heartbeats, and any other awake replica repeats its pre-votes.
+ * wakes them. If a member's host lacks the support feature, an idle leader adds a sleep offer to its heartbeats
+ * instead. The member sleeps and accepts, and the leader sleeps last. Such a pair cannot stay half asleep: an awake
+ * leader repeats its heartbeats, and any other awake replica repeats its pre-votes.
  *
  * <p>Convergence. A sleeping replica has no contact with its group, so both kinds of agreement end with a notice, as
  * described there. A leader that sleeps without a member sends it one too. The sleeper then wakes, and stays awake until it
@@ -118,7 +118,7 @@ public final class Hibernation implements SleepPolicy {
         } else if (replica.raft().commitIndex() < replica.raft().lastIndex()
                 && timers.protocolNowNs() - support.leaderHeardNs() >= IDLE_TIMEOUTS * replica.electionTimeoutNs()) {
             agreements.askForHeartbeats(replica); // the commit index may have been lost
-        } else if (hasRested(replica)) {
+        } else if (hasIdleTimePassed(replica)) {
             groups.process();
             if (isSettled(replica) && allHostsHibernate(replica)) {
                 groups.suspend(replica, Phase.ASLEEP);
@@ -138,7 +138,8 @@ public final class Hibernation implements SleepPolicy {
     private void trySleep(Replica leader) {
         SleepState state = leader.sleep();
         Offer offer = offers.remove(leader.key().groupId());
-        if (!enabled || !(hasRested(leader) || (!state.used && (groups.count() > CROWD || pacer.hasBacklog())))) {
+        if (!enabled
+                || !(hasIdleTimePassed(leader) || (!state.used && (groups.count() > CROWD || pacer.hasBacklog())))) {
             return;
         }
         List<Long> partners = partnersOf(leader);
@@ -178,12 +179,12 @@ public final class Hibernation implements SleepPolicy {
         return true;
     }
 
-    private boolean hasRested(Replica replica) {
+    private boolean hasIdleTimePassed(Replica replica) {
         return timers.protocolNowNs() - replica.sleep().sinceNs >= IDLE_TIMEOUTS * replica.electionTimeoutNs();
     }
 
     private boolean isIdle(Replica replica) {
-        return replica.isIdle() && (!replica.sleep().used || hasRested(replica));
+        return replica.isIdle() && (!replica.sleep().used || hasIdleTimePassed(replica));
     }
 
     private @Nullable List<Long> partnersOf(Replica leader) {
@@ -408,7 +409,7 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onLeadership(Replica replica) {
-        onGone(replica); // ends its support: the next leader may be unable to reach a replica that relies on the former leader
+        onGone(replica); // the next leader may be unable to reach a replica that relies on the former leader
         replica.sleep().triedElection &= replica.raft().leaderId() == 0;
     }
 
@@ -418,7 +419,7 @@ public final class Hibernation implements SleepPolicy {
         boolean returned = !pulses.isHeard(host);
         Lapse lapse = pulses.onPulse(host, pulse, timers.protocolNowNs());
         if (lapse != null) {
-            doubt(lapse);
+            queueRecheck(lapse);
         }
         if (returned) {
             scheduler.retrySooner(host);
@@ -428,7 +429,7 @@ public final class Hibernation implements SleepPolicy {
         if (replica != null) {
             offers.remove(pulse.groupId());
             agreements.onNotice(replica, host);
-            doubt(replica, host);
+            queueRecheck(replica, host);
         }
     }
 
@@ -458,7 +459,7 @@ public final class Hibernation implements SleepPolicy {
             if (raft.role() == RoleKind.LEADER
                     && raft.matchedByAll() == 0
                     && !raft.isStreamingTo(replica.memberOn(host))) {
-                doubt(replica, host);
+                queueRecheck(replica, host);
             }
         }
     }
@@ -475,12 +476,12 @@ public final class Hibernation implements SleepPolicy {
             pulses.sendPulses(timers.nowNs(), timers.heartbeatPeriodNs());
         }
         for (Lapse lapse : pulses.expire(timers.protocolNowNs() - timers.backlogNs())) {
-            doubt(lapse);
+            queueRecheck(lapse);
         }
         losses.beat();
     }
 
-    private void doubt(Lapse lapse) {
+    private void queueRecheck(Lapse lapse) {
         offers.clear();
         lapses.add(lapse);
     }
@@ -503,7 +504,7 @@ public final class Hibernation implements SleepPolicy {
             sleepIfSettled(replica, lapse);
         }
         if (agreements.onLapse(replica, lapse)) {
-            doubt(replica, lapse.host());
+            queueRecheck(replica, lapse.host());
         }
         // A follower that woke while its leader's host was already silent need not wait out a second timeout.
         if (replica.sleep().isAwake()
@@ -519,8 +520,9 @@ public final class Hibernation implements SleepPolicy {
     }
 
     /**
-     * Puts a replica to sleep before its idle time is over, so that it renews its support when the pacer admits it. If thousands renewed at once, their heartbeats would time out in the queues, and the resulting elections would keep the queues long.
-     * A leader with a member on an older release stays awake, because that member needs heartbeats.
+     * Puts a replica to sleep before its idle time is over, so that it renews its support when the pacer admits it. If
+     * thousands renewed at once, their heartbeats would time out in the queues, and the resulting elections would keep
+     * the queues long. A leader with a member on an older release stays awake, because that member needs heartbeats.
      */
     private void sleepIfSettled(Replica replica, Lapse lapse) {
         groups.process();
@@ -536,7 +538,7 @@ public final class Hibernation implements SleepPolicy {
         }
     }
 
-    private void doubt(Replica replica, String host) {
+    private void queueRecheck(Replica replica, String host) {
         boolean leads = replica.raft().role() == RoleKind.LEADER;
         if (leads ? replica.memberOn(host) != 0 : host.equals(leaderHost(replica))) {
             scheduler.queueToWake(replica);
@@ -556,7 +558,7 @@ public final class Hibernation implements SleepPolicy {
             return false;
         }
         long nowNs = timers.protocolNowNs();
-        if ((replica.sleep().used && !hasRested(replica) && pacer.tryAdmitUrgent(replica, nowNs))
+        if ((replica.sleep().used && !hasIdleTimePassed(replica) && pacer.tryAdmitUrgent(replica, nowNs))
                 || pacer.tryAdmit(replica, nowNs)) {
             return true;
         }

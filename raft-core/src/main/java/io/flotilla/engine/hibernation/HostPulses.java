@@ -143,7 +143,10 @@ final class HostPulses {
         outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, true, groupId, timeoutMs));
     }
 
-    /** Sends the pulses that are due. Called once per {@code periodNs}, so each pulse is scheduled one period early. {@code nowNs} is on the engine's clock, because peers do not know when protocol time stops here. */
+    /**
+     * Sends the pulses that are due. Called once per {@code periodNs}, so each pulse is scheduled one period early.
+     * {@code nowNs} is on the engine's clock, because peers do not know when protocol time stops here.
+     */
     void sendPulses(long nowNs, long periodNs) {
         peers.forEach((host, peer) -> {
             if (timeoutMs > 0 && (peer.pulseAtNs == null || nowNs - peer.pulseAtNs >= 0)) {

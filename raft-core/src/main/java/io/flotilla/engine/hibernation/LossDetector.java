@@ -111,7 +111,7 @@ public final class LossDetector {
     void beat() {
         long nowNs = timers.protocolNowNs();
         peers.forEach((host, peer) -> {
-            while (!peer.suspects.isEmpty() && isSettled(peer.suspects.element(), peer, nowNs)) {
+            while (!peer.suspects.isEmpty() && isAnsweredOrTimedOut(peer.suspects.element(), peer, nowNs)) {
                 resolve(peer.suspects.remove());
             }
             Replica leader = peer.suspects.isEmpty() ? peer.waitingLeader : peer.suspects.element().leader;
@@ -122,7 +122,7 @@ public final class LossDetector {
         });
     }
 
-    private boolean isSettled(Suspect suspect, Peer peer, long nowNs) {
+    private boolean isAnsweredOrTimedOut(Suspect suspect, Peer peer, long nowNs) {
         long timeoutNs = suspect.leader.electionTimeoutNs();
         long extraNs = Math.min(2 * peer.roundTripNs, MAX_EXTRA_TIMEOUTS * timeoutNs);
         long waitingSinceNs = Math.max(suspect.unansweredNs, peer.repliedNs + extraNs);

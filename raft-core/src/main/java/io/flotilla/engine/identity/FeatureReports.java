@@ -14,7 +14,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest known feature bits of each host, from its own handshake or from a peer's report. A leader needs a report if a member is down, and has not connected to the leader since it was upgraded. Thread safe.
+ * The newest known feature bits of each host, from its own handshake or from a peer's report. A leader needs a report
+ * if a member is down, and has not connected to the leader since it was upgraded. Thread safe.
  *
  * <p>Safety: every report goes back to a handshake of that host, and names the opening of the store in which it was
  * made. It replaces only the knowledge of an earlier opening, so an old report cannot hide a downgrade that this host

@@ -149,8 +149,9 @@ public final class PeerIncarnations {
     }
 
     /**
-     * The store incarnations that a replica may record in its membership. The result omits the hosts that lack the group's features, so that they are never invited, and the {@link #unconfirmedHosts}. Call on the thread
-     * that owns {@code raft}.
+     * The store incarnations that a replica may record in its membership. The result omits the hosts that lack the
+     * group's features, so that they are never invited, and the {@link #unconfirmedHosts}. Call on the thread that owns
+     * {@code raft}.
      */
     public KnownStores storesFor(RaftNode raft, Membership membership) {
         long required = membership.features().supported();

@@ -45,7 +45,7 @@ public final class BootstrapConflicts {
         ReplicaHandle ours = find(message.groupId());
         if (ours != null && ours.groupUid() != message.groupUid() && timers.nowNs() - nextNs >= 0) {
             nextNs = timers.nowNs() + NOTICE_INTERVAL_NS;
-            tell(ours, fromHost, false);
+            reportConflict(ours, fromHost, false);
         }
     }
 
@@ -56,7 +56,7 @@ public final class BootstrapConflicts {
             return; // if the uids are equal, a stray message caused the report
         }
         if (!other.isAnswer()) {
-            tell(ours, fromHost, true);
+            reportConflict(ours, fromHost, true);
         }
         Membership members = ours.membership();
         String message = "host " + fromHost + " has a conflicting group " + other.groupId() + ", with members "
@@ -85,7 +85,7 @@ public final class BootstrapConflicts {
         return running.failure() == null ? running.handle() : null;
     }
 
-    private void tell(ReplicaHandle ours, String host, boolean isAnswer) {
+    private void reportConflict(ReplicaHandle ours, String host, boolean isAnswer) {
         outbound.send(
                 host,
                 new HostMessage.BootstrapConflict(

@@ -93,7 +93,7 @@ public final class Drainer {
         if (draining) {
             announce();
             queueSleepingLeaders();
-            handOver();
+            startTransfers();
         }
     }
 
@@ -105,7 +105,7 @@ public final class Drainer {
         if (waiters.isEmpty()) {
             return;
         }
-        if (handOver() || queueSleepingLeaders() || server.isServing() || server.received() != received) {
+        if (startTransfers() || queueSleepingLeaders() || server.isServing() || server.received() != received) {
             busyAtNs = timers.nowNs();
             received = server.received();
         }
@@ -132,8 +132,11 @@ public final class Drainer {
         });
     }
 
-    /** Gives each leadership to the eligible host with the fewest leaderships. Returns whether any transfer is in flight. */
-    private boolean handOver() {
+    /**
+     * Gives each leadership to the eligible host with the fewest leaderships. Returns whether any transfer is in
+     * flight.
+     */
+    private boolean startTransfers() {
         int inFlight = 0;
         for (int i = 0; i < groups.count(); i++) {
             inFlight += groups.get(i).failure() == null && groups.get(i).raft().isTransferring() ? 1 : 0;
@@ -159,7 +162,10 @@ public final class Drainer {
         return inFlight > 0 || !queued.isEmpty();
     }
 
-    /** Queues the leaders that fell asleep after a failed transfer, or while no host could take them. Returns whether any leader is queued. */
+    /**
+     * Queues the leaders that fell asleep after a failed transfer, or while no host could take them. Returns whether
+     * any leader is queued.
+     */
     private boolean queueSleepingLeaders() {
         if (queued.isEmpty() && groups.suspended() > 0) {
             Map<String, ConnectionInfo> connections = peers.transport().connections();

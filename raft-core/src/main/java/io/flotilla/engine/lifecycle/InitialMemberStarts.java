@@ -21,9 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks peers about the initial members on this host that are not active, and acts on the answers. A waiting replica becomes active, or is deleted if it never can. Deleting it is safe, because it has neither voted nor acknowledged anything. A replica that the
- * group's creator never started is started like any initial member. {@link InitialMemberChecks} has the safety argument.
- * Owned by the step worker.
+ * Asks peers about the initial members on this host that are not active, and acts on the answers. A waiting replica
+ * becomes active, or is deleted if it never can. Deleting it is safe, because it has neither voted nor acknowledged
+ * anything. A replica that the group's creator never started is started like any initial member.
+ * {@link InitialMemberChecks} has the safety argument. Owned by the step worker.
  */
 public final class InitialMemberStarts {
     private static final Logger LOG = LoggerFactory.getLogger(InitialMemberStarts.class);

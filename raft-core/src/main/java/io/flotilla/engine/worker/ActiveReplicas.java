@@ -107,10 +107,10 @@ public final class ActiveReplicas {
 
     public void add(Replica replica) {
         byGroup.put(replica.key().groupId(), replica);
-        list(replica);
+        addToAwake(replica);
     }
 
-    private void list(Replica replica) {
+    private void addToAwake(Replica replica) {
         SleepState state = replica.sleep();
         state.phase = SleepState.Phase.AWAKE;
         state.used = false;
@@ -120,7 +120,7 @@ public final class ActiveReplicas {
         replicas.add(replica);
     }
 
-    private void unlist(Replica replica) {
+    private void removeFromAwake(Replica replica) {
         memory.onInactive(replica);
         Replica last = replicas.remove(replicas.size() - 1);
         if (last != replica) {
@@ -133,7 +133,7 @@ public final class ActiveReplicas {
     public void suspend(Replica replica, SleepState.Phase phase) {
         process();
         replica.publishStatus(timers.protocolNowNs());
-        unlist(replica);
+        removeFromAwake(replica);
         replica.shrink();
         replica.sleep().phase = phase;
         replica.sleep().sinceNs = timers.protocolNowNs();
@@ -143,7 +143,7 @@ public final class ActiveReplicas {
     /** Restarts the timers of a suspended replica. */
     public void resume(Replica replica) {
         long suspendedNs = timers.protocolNowNs() - replica.sleep().sinceNs;
-        list(replica);
+        addToAwake(replica);
         input(replica, new LocalInput.Resume(suspendedNs));
     }
 
@@ -164,7 +164,7 @@ public final class ActiveReplicas {
         if (replica != null) {
             lastFound = null;
             if (replica.sleep().isAwake()) {
-                unlist(replica);
+                removeFromAwake(replica);
             }
             replica.sleep().phase = SleepState.Phase.AWAKE; // so that nothing resumes it
             policy.onGone(replica);

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Admits the requests in a step worker's inbox at the rate at which they finish. Owned by the step worker.
  *
- * <p>A limited number of groups work on requests at a time, so under overload the backlog stays here. The queues that the
- * protocol shares, in the network and before the log store, stay short. See {@link AdmissionSlots}.
+ * <p>A limited number of groups work on requests at a time, so under overload the backlog stays here. The queues that
+ * the protocol shares, in the network and before the log store, stay short. See {@link AdmissionSlots}.
  *
  * <p>Once requests have waited for {@link #OVERLOAD_NS}, the worker queues only as many as it starts in a second, and refuses
  * the rest. It has room for one request per replica, unless starting those would take over {@link #MAX_QUEUE_SECONDS}.

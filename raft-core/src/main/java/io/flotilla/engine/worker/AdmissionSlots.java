@@ -20,7 +20,10 @@ final class AdmissionSlots {
     /** The upper limit of the period and of the time after which all slots expire. */
     private static final long MAX_EXPIRY_NS = 1_000_000_000L;
 
-    /** Within their limits, those two times are this multiple of {@link #durationNs}. */
+    /**
+     * The period and the time after which all slots expire are this multiple of {@link #durationNs}, within their
+     * limits.
+     */
     private static final int EXPIRY_FACTOR = 6;
 
     /**

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * Bounds the heap that log entries take on one step worker, apart from a leader's proposals, which have their own limit.
  * Owned by the step worker, except where a method names the log reader.
  *
- * <p>Above half of the limit, a replica that holds more than its share evicts the entries that are already in the log store. Above the limit, it
- * ignores new entries beyond its share as if the network had lost them, and reads from the log store wait. Neither affects
- * safety. Both let one request through per {@link #PROGRESS_NS}, so that memory which is never freed stops no group.
+ * <p>Above half of the limit, a replica that holds more than its share evicts the entries that are already in the log
+ * store. Above the limit, it ignores new entries beyond its share as if the network had lost them, and reads from the
+ * log store wait. Neither affects safety. Both let one request through per {@link #PROGRESS_NS}, so that memory which
+ * is never freed stops no group.
  *
  * <p>Two kinds of entries are not counted, so that one faulty group does not slow the others: the unapplied entries of a
  * replica without a leader, and those that a state machine is applying.
@@ -123,7 +124,10 @@ public final class LogMemory {
         return true;
     }
 
-    /** Whether the last message that was accepted above the limit is not durable yet. Accepting another message would only use more memory. */
+    /**
+     * Whether the last message that was accepted above the limit is not durable yet. Accepting another message would
+     * only use more memory.
+     */
     private boolean isWaitingForTheStore() {
         Replica last = accepted;
         return last != null

@@ -55,7 +55,8 @@ public final class Outbound {
     private boolean flushWanted;
 
     /**
-     * The worker's thread during an iteration, otherwise null. It need not be volatile: a stale value never equals the reading thread, unless that is the worker.
+     * The worker's thread during an iteration, otherwise null. It need not be volatile: a stale value never equals the
+     * reading thread, unless that is the worker.
      */
     private @Nullable Thread writing;
 
@@ -89,7 +90,8 @@ public final class Outbound {
             finishRequests(lane);
             lane.requests.add(request);
         }
-        if (!(request instanceof HostRequest.Sleep || request instanceof HostRequest.Echo)) { // these two are not forwarded requests, so a drop is not reported
+        // Sleep and Echo are not forwarded requests, so the router need not learn that they were dropped.
+        if (!(request instanceof HostRequest.Sleep || request instanceof HostRequest.Echo)) {
             lane.requestIds.addLong(request.requestId());
         }
     }

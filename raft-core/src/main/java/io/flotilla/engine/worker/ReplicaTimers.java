@@ -11,8 +11,8 @@ import java.util.ArrayDeque;
 import org.agrona.collections.Hashing;
 
 /**
- * One timer per replica, set to the earliest of its deadlines, so that the cost depends only on the number of timers that fire. Owned by the step
- * worker.
+ * One timer per replica, set to the earliest of its deadlines, so that the cost depends only on the number of timers
+ * that fire. Owned by the step worker.
  *
  * <p>Most deadlines are postponed or cancelled before they pass. The timer is not moved for that; it rechecks them when it
  * fires.
@@ -108,7 +108,8 @@ final class ReplicaTimers {
         if (replica.callers().isEmpty()) {
             replica.callersDueNs = Long.MAX_VALUE;
         } else if (!replica.isActive()) {
-            replica.callersDueNs = timers.nowNs(); // fire at once: the requests of an inactive replica are about to fail
+            // fire at once: the requests of an inactive replica are about to fail
+            replica.callersDueNs = timers.nowNs();
         }
         arm(replica);
     }

@@ -35,7 +35,7 @@ final class Departures {
             uncommitted |= managed && !group.isMoving() && group.commitIndex() < group.membershipIndex();
         }
         for (String id : droppable) {
-            String reason = mayHoldAGroup(config, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
+            String reason = reasonToKeep(config, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
             if (reason != null) {
                 kept.put(id, reason);
             }
@@ -50,7 +50,7 @@ final class Departures {
      * Returns why a group may still need a replica that this host has not reported; null if no group can. Only a
      * group's leader can rule that out.
      */
-    private static @Nullable String mayHoldAGroup(PlacementConfig config, ClusterView.Host host, Set<Long> led) {
+    private static @Nullable String reasonToKeep(PlacementConfig config, ClusterView.Host host, Set<Long> led) {
         if (!host.up()) {
             long unknown =
                     config.groups() - led.stream().filter(config::manages).count();

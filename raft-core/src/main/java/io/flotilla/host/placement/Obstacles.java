@@ -54,7 +54,7 @@ final class Obstacles {
         failedAtNs.values().removeIf(atNs -> nowNs - atNs > REMEMBER_FAILURE_NS);
         groups.stream()
                 .filter(group -> group.isMoving() && isChangeable(group, config))
-                .forEach(group -> blame(group, nowNs));
+                .forEach(group -> pauseBlockedHosts(group, nowNs));
         downSinceNs
                 .keySet()
                 .removeIf(
@@ -109,7 +109,7 @@ final class Obstacles {
     }
 
     /** Pauses the host of a blocked new member, once for each attempt. */
-    private void blame(ClusterView.Group group, long nowNs) {
+    private void pauseBlockedHosts(ClusterView.Group group, long nowNs) {
         for (ClusterView.Replica replica : group.replicas()) {
             if (replica.isJoining()
                     && replica.blockedFor().compareTo(Planner.STALLED) >= 0
@@ -151,19 +151,19 @@ final class Obstacles {
     }
 
     /** Why the change in progress cannot finish; null if nothing is known to prevent it. */
-    static @Nullable String ofMove(ClusterView.Group group, ClusterView view) {
+    static @Nullable String moveProblem(ClusterView.Group group, ClusterView view) {
         if (group.leader().isEmpty()) {
             return "the group has no leader";
         }
         for (ClusterView.Replica replica : group.replicas()) {
-            if (replica.state() == ReplicaRole.LEADER && ofReplica(replica, view) != null) {
-                return ofReplica(replica, view);
+            if (replica.state() == ReplicaRole.LEADER && replicaProblem(replica, view) != null) {
+                return replicaProblem(replica, view);
             }
         }
         int margin = 0;
         String missing = null;
         for (ClusterView.Replica replica : group.replicas()) {
-            String reason = ofReplica(replica, view);
+            String reason = replicaProblem(replica, view);
             if (reason != null && replica.isJoining()) {
                 return reason;
             }
@@ -181,7 +181,7 @@ final class Obstacles {
      */
     static @Nullable String successorOfBlockedLeader(ClusterView.Group group, ClusterView view) {
         if (group.replicas().stream()
-                .noneMatch(replica -> replica.state() == ReplicaRole.LEADER && ofReplica(replica, view) != null)) {
+                .noneMatch(replica -> replica.state() == ReplicaRole.LEADER && replicaProblem(replica, view) != null)) {
             return null;
         }
         return group.replicas().stream()
@@ -196,7 +196,7 @@ final class Obstacles {
                 .orElse(null);
     }
 
-    private static @Nullable String ofReplica(ClusterView.Replica replica, ClusterView view) {
+    private static @Nullable String replicaProblem(ClusterView.Replica replica, ClusterView view) {
         if (view.hosts()
                         .getOrDefault(replica.hostId(), ClusterView.Host.UP)
                         .downFor()
@@ -223,8 +223,8 @@ final class Obstacles {
                 .forEach((hostId, reason) -> lines.add("placement keeps leaving host " + hostId + ": " + reason));
         for (ClusterView.Group group : view.groups()) {
             String reason = group.isMoving()
-                    ? ofMove(group, view)
-                    : planned.contains(group.groupId()) ? null : ofRest(group, config, view);
+                    ? moveProblem(group, view)
+                    : planned.contains(group.groupId()) ? null : unplannedMoveProblem(group, config, view);
             if (reason != null) {
                 lines.add("placement cannot move " + name(group) + ": " + reason);
             }
@@ -238,7 +238,8 @@ final class Obstacles {
     }
 
     /** Why a group without a planned move stays on a leaving host, or off a host that it is pinned to. */
-    private static @Nullable String ofRest(ClusterView.Group group, PlacementConfig config, ClusterView view) {
+    private static @Nullable String unplannedMoveProblem(
+            ClusterView.Group group, PlacementConfig config, ClusterView view) {
         List<String> hosts = group.replicas().stream()
                 .map(ClusterView.Replica::hostId)
                 .sorted()

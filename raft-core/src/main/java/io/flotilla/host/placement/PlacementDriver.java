@@ -28,8 +28,10 @@ import org.slf4j.LoggerFactory;
  * Carries out the planner's moves while this host leads the metadata group. Runs on its own thread.
  *
  * <p>A round observes the memberships first and then reads the configuration linearizably. Each move is conditional on
- * the observed membership index. If a later driver has changed the group since the observation, the move fails. If it changed the group before, this driver reads a configuration at least as new as the one that the later driver used. So a deposed driver cannot undo its successor's work. A move
- * that has begun is recorded in the group's own membership, and continues without any driver.
+ * the observed membership index. If a later driver has changed the group since the observation, the move fails. If it
+ * changed the group before, this driver reads a configuration at least as new as the one that the later driver used. So
+ * a deposed driver cannot undo its successor's work. A move that has begun is recorded in the group's own membership,
+ * and continues without any driver.
  */
 final class PlacementDriver implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(PlacementDriver.class);
@@ -147,7 +149,7 @@ final class PlacementDriver implements EngineAgent {
         int moving = 0;
         for (ClusterView.Group group : view.groups()) {
             // Moves that are stuck, or are about to be replaced, must not use up the limits.
-            if (group.isMoving() && !planned.contains(group.groupId()) && Obstacles.ofMove(group, view) == null) {
+            if (group.isMoving() && !planned.contains(group.groupId()) && Obstacles.moveProblem(group, view) == null) {
                 moving++;
                 group.replicas().stream()
                         .filter(ClusterView.Replica::isMoving)
