@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * proposes a {@linkplain Markers marker} with that token, and collects the hashes. Thread safe.
  */
 public final class ConsistencyChecks {
-    /** Request: group id, token and timeout in nanoseconds. */
+    /** The service that registers a check on a replica's host. Request: group id, token and timeout in nanoseconds. */
     private static final String EXPECT = "flotilla.check.expect";
-    /** Request: token. Answer: log index, then the hash. */
+    /** The service that returns a replica's hash. Request: token. Answer: log index, then the hash. */
     private static final String COLLECT = "flotilla.check.collect";
 
     private static final long EXPECT_NS = 2_000_000_000L;
@@ -41,7 +41,7 @@ public final class ConsistencyChecks {
     private final RequestIntake requests;
     private final GroupCalls calls;
     private final HostCalls hosts;
-    /** By token. Guarded by {@code this}. */
+    /** The checks in progress on this host, by token. Guarded by {@code this}. */
     private final Map<Long, Probe> probes = new TreeMap<>();
 
     public ConsistencyChecks(Engine engine, RequestIntake requests, GroupCalls calls, HostCalls hosts) {
@@ -57,13 +57,13 @@ public final class ConsistencyChecks {
         long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
         return Futures.then(
                 calls.useFeature(groupId, GroupFeatures.SESSIONS, 0, timeout)
-                        .thenCompose(nothing -> calls.membership(groupId, until(deadlineNs))),
+                        .thenCompose(nothing -> calls.membership(groupId, timeUntil(deadlineNs))),
                 entry -> check(groupId, entry.membership(), deadlineNs));
     }
 
     private CompletableFuture<ConsistencyReport> check(long groupId, Membership membership, long deadlineNs) {
         long token = calls.nextToken();
-        long leftNs = until(deadlineNs).toNanos();
+        long leftNs = timeUntil(deadlineNs).toNanos();
         byte[] expect = ByteBuffer.allocate(3 * Long.BYTES)
                 .putLong(groupId)
                 .putLong(token)
@@ -80,10 +80,10 @@ public final class ConsistencyChecks {
         return Futures.settled(answers.values())
                 .thenCompose(all -> new SessionProposal(
                                 requests, groupId, Markers.entry(token), RetriedRequest.Effect.READ_ONLY)
-                        .start(until(deadlineNs).toNanos()))
+                        .start(timeUntil(deadlineNs).toNanos()))
                 .thenCompose(marked -> {
                     answers.replaceAll((host, expected) -> expected.thenCompose(nothing -> SilenceWatch.watch(
-                            engine, requests, host, hosts.call(host, COLLECT, collect, until(deadlineNs)))));
+                            engine, requests, host, hosts.call(host, COLLECT, collect, timeUntil(deadlineNs)))));
                     return Futures.settled(answers.values());
                 })
                 .thenApply(all -> report(groupId, answers));
@@ -113,7 +113,7 @@ public final class ConsistencyChecks {
         return new ConsistencyReport(groupId, index, hashes, failures);
     }
 
-    private Duration until(long deadlineNs) {
+    private Duration timeUntil(long deadlineNs) {
         return Duration.ofNanos(deadlineNs - requests.nowNs());
     }
 
@@ -154,7 +154,10 @@ public final class ConsistencyChecks {
         private final CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
 
         private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        /** No thread could take the hash, so it is only asked to release its view. */
+        /**
+         * Whether no thread could accept the hash task. The task then runs as cancelled, only to release its view of
+         * the state.
+         */
         private volatile boolean refused;
 
         Probe(ReplicaHandle replica, long deadlineNs) {
@@ -178,14 +181,17 @@ public final class ConsistencyChecks {
             }
             Runnable task = machine.prepareHash(() -> prepare(index));
             if (task == null) {
-                answer.completeExceptionally(cancelled()); // unless the lookup has answered
+                answer.completeExceptionally(cancelled()); // no effect if the lookup has already answered
             } else if (!engine.runHash(task)) {
                 refused = true;
                 task.run();
             }
         }
 
-        /** Asks the state machine. Returns the background work, or null if the probe is answered. */
+        /**
+         * Queries the state machine for its hash. Returns the background work, or null if {@link #answer} is already
+         * complete.
+         */
         private @Nullable Runnable prepare(long index) {
             try {
                 Object state = machine.lookup(StateHash.QUERY);

@@ -25,10 +25,13 @@ public final class HostLog implements HostListener {
     /** Shorter outages, such as elections and restarts, are not logged. */
     private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(3);
 
-    /** The longest that a new replica may wait for its turn without a warning. */
+    /** The longest that a new replica may wait for its paced first election before a warning is logged. */
     private static final long START_NS = TimeUnit.SECONDS.toNanos(60);
 
-    /** A start may pause, and take, this much longer for each replica that waits. */
+    /**
+     * The time without a first election that is tolerated grows by this much for each waiting replica. Likewise,
+     * {@link #START_NS} grows by {@link #START_PER_REPLICA_NS} for each replica.
+     */
     private static final long PAUSE_PER_REPLICA_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
     private static final long START_PER_REPLICA_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -41,7 +44,10 @@ public final class HostLog implements HostListener {
     private final SortedSet<Long> lost = new TreeSet<>();
     private final SortedSet<Long> removed = new TreeSet<>();
     private final SortedSet<Long> restored = new TreeSet<>();
-    /** Since when a group cannot be served here, oldest first, until that is logged. */
+    /**
+     * By group, oldest first: the time since which the group cannot be served here. An entry is removed when it is
+     * logged.
+     */
     private final Map<Long, Long> unserved = new LinkedHashMap<>();
     /** Groups that were logged as unserved, and still are. */
     private final LongHashSet logged = new LongHashSet();
@@ -116,21 +122,21 @@ public final class HostLog implements HostListener {
         }
         lastNs = nowNs;
         if (!won.isEmpty()) {
-            LOG.info("became leader of {} (now leading {})", named(won), led.size());
+            LOG.info("became leader of {} (now leading {})", describeGroups(won), led.size());
         }
         if (!lost.isEmpty()) {
-            LOG.info("no longer leader of {} (now leading {})", named(lost), led.size());
+            LOG.info("no longer leader of {} (now leading {})", describeGroups(lost), led.size());
         }
         if (!removed.isEmpty()) {
-            LOG.warn("this host was removed from {}", named(removed));
+            LOG.warn("this host was removed from {}", describeGroups(removed));
         }
         won.clear();
         lost.clear();
         removed.clear();
-        writePauses(nowNs, groups);
+        logOutages(nowNs, groups);
     }
 
-    private void writePauses(long nowNs, Map<Long, ReplicaStatus> groups) {
+    private void logOutages(long nowNs, Map<Long, ReplicaStatus> groups) {
         SortedSet<Long> waiting = new TreeSet<>();
         boolean paused = nowNs - startedNs >= GRACE_NS + unserved.size() * PAUSE_PER_REPLICA_NS;
         long startNs = START_NS + groups.size() * START_PER_REPLICA_NS;
@@ -147,17 +153,20 @@ public final class HostLog implements HostListener {
         }
         logged.addAll(waiting);
         if (!restored.isEmpty()) {
-            LOG.info("service restored for {}", named(restored));
+            LOG.info("service restored for {}", describeGroups(restored));
             restored.clear();
         }
         if (!waiting.isEmpty()) {
             ReplicaStatus first = groups.get(waiting.first());
             String why = first == null ? "" : first.text();
-            LOG.warn("cannot serve {}; {}", named(waiting), waiting.size() == 1 ? why : "status of the first: " + why);
+            LOG.warn(
+                    "cannot serve {}; {}",
+                    describeGroups(waiting),
+                    waiting.size() == 1 ? why : "status of the first: " + why);
         }
     }
 
-    private static String named(SortedSet<Long> groups) {
+    private static String describeGroups(SortedSet<Long> groups) {
         String some = groups.stream().limit(NAMED).map(HostLog::name).collect(Collectors.joining(", "));
         return (groups.size() == 1 ? "group " : groups.size() + " groups: ")
                 + some

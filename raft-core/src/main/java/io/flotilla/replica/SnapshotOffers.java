@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class SnapshotOffers {
-    /** How long the answer of another member is used before it is asked again. */
+    /** How long the leader uses another member's {@code SnapshotHeld} before it asks that member again. */
     private static final long FRESH_NS = 10_000_000_000L;
     /** After this many requests without a response, the next member is asked. */
     private static final int MAX_UNANSWERED = 3;
@@ -70,7 +70,7 @@ public final class SnapshotOffers {
             return;
         }
         SnapshotRecord begun = services.begunSnapshot(replica, host);
-        SnapshotRecord offered = begun != null && isFollowedByLog(begun.index()) ? begun : usable();
+        SnapshotRecord offered = begun != null && isFollowedByLog(begun.index()) ? begun : usableSnapshot();
         if (offered == null) {
             snapshots.requestForMember();
             return;
@@ -90,7 +90,7 @@ public final class SnapshotOffers {
                         offered.checksum()));
     }
 
-    /** A witness needs only the commit index and the membership there, which fit in one message. */
+    /** Sends a witness a snapshot without state: only the commit index and its membership, which fit in one message. */
     private void sendWithoutState(String host) {
         long index = raft.commitIndex();
         long term = raft.termAt(index);
@@ -123,7 +123,7 @@ public final class SnapshotOffers {
     }
 
     /** The newest local snapshot; null if the log does not continue from it, or it is damaged. */
-    private @Nullable SnapshotRecord usable() {
+    private @Nullable SnapshotRecord usableSnapshot() {
         SnapshotRecord newest = replica.handle().snapshot();
         return newest == null || !isFollowedByLog(newest.index()) || snapshots.isDamaged(newest) ? null : newest;
     }
@@ -170,7 +170,7 @@ public final class SnapshotOffers {
         if (raft.leaderId() == 0 || replica.handle().isWitness() || !fromHost.equals(replica.hostOf(raft.leaderId()))) {
             return;
         }
-        SnapshotRecord newest = usable();
+        SnapshotRecord newest = usableSnapshot();
         if (newest == null || newest.index() < wanted.index()) {
             snapshots.requestForMember();
             return;

@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * io.flotilla.raft.Suspension}.
  *
  * <p>Replicas that support each other ({@link SupportAgreements}) fall asleep on their own, and any request or message
- * wakes them. With a member on a host without that feature, an idle leader adds an offer to its heartbeats instead. The
- * member sleeps and accepts, and the leader sleeps last. Such a pair cannot stay half asleep: an awake leader repeats its
- * heartbeats, and any other awake replica repeats its pre-votes.
+ * wakes them. If a member's host lacks the support feature, an idle leader adds a sleep offer to its heartbeats
+ * instead. The member sleeps and accepts, and the leader sleeps last. Such a pair cannot stay half asleep: an awake
+ * leader repeats its heartbeats, and any other awake replica repeats its pre-votes.
  *
  * <p>Convergence. A sleeping replica has no contact with its group, so both kinds of agreement end with a notice, as
  * described there. A leader that sleeps without a member sends it one too. The sleeper then wakes, and stays awake until it
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class Hibernation implements SleepPolicy {
     /** Election timeouts without a request after which a group sleeps. */
     private static final int IDLE_TIMEOUTS = 3;
-    /** With more awake replicas than this, those that have had no request do not wait that long. */
+    /** With more awake replicas than this, a leader that has had no request skips the {@link #IDLE_TIMEOUTS} wait. */
     private static final int CROWD = 1024;
 
     /** A leader's standing offer, which it repeats with each heartbeat, and the hosts that have yet to accept it. */
@@ -103,7 +103,10 @@ public final class Hibernation implements SleepPolicy {
         return agreements.isPossibleWithAll(leader) && !losses.isRoundLost(leader);
     }
 
-    /** Lets a replica without heartbeats sleep if it is idle. Returns the protocol time of the next call that it needs. */
+    /**
+     * Lets an idle replica sleep if it neither sends nor expects heartbeats. Returns the protocol time at which to
+     * call this method again.
+     */
     public long maintain(Replica replica) {
         Support support = replica.raft().support();
         boolean leads = replica.raft().role() == RoleKind.LEADER;
@@ -115,7 +118,7 @@ public final class Hibernation implements SleepPolicy {
         } else if (replica.raft().commitIndex() < replica.raft().lastIndex()
                 && timers.protocolNowNs() - support.leaderHeardNs() >= IDLE_TIMEOUTS * replica.electionTimeoutNs()) {
             agreements.askForHeartbeats(replica); // the commit index may have been lost
-        } else if (hasRested(replica)) {
+        } else if (hasIdleTimePassed(replica)) {
             groups.process();
             if (isSettled(replica) && allHostsHibernate(replica)) {
                 groups.suspend(replica, Phase.ASLEEP);
@@ -135,7 +138,8 @@ public final class Hibernation implements SleepPolicy {
     private void trySleep(Replica leader) {
         SleepState state = leader.sleep();
         Offer offer = offers.remove(leader.key().groupId());
-        if (!enabled || !(hasRested(leader) || (!state.used && (groups.count() > CROWD || pacer.hasBacklog())))) {
+        if (!enabled
+                || !(hasIdleTimePassed(leader) || (!state.used && (groups.count() > CROWD || pacer.hasBacklog())))) {
             return;
         }
         List<Long> partners = partnersOf(leader);
@@ -150,7 +154,7 @@ public final class Hibernation implements SleepPolicy {
             }
         }
         if (hosts.stream().anyMatch(agreements::isPossibleWith)) {
-            return; // it is about to accept support
+            return; // that member is about to accept support, so it needs no sleep offer
         }
         if (leader.raft().matchedByAll() < leader.raft().lastIndex()) {
             groups.input(leader, new LocalInput.MatchDue()); // lets the members compact their logs first
@@ -175,12 +179,12 @@ public final class Hibernation implements SleepPolicy {
         return true;
     }
 
-    private boolean hasRested(Replica replica) {
+    private boolean hasIdleTimePassed(Replica replica) {
         return timers.protocolNowNs() - replica.sleep().sinceNs >= IDLE_TIMEOUTS * replica.electionTimeoutNs();
     }
 
     private boolean isIdle(Replica replica) {
-        return replica.isIdle() && (!replica.sleep().used || hasRested(replica));
+        return replica.isIdle() && (!replica.sleep().used || hasIdleTimePassed(replica));
     }
 
     private @Nullable List<Long> partnersOf(Replica leader) {
@@ -234,7 +238,8 @@ public final class Hibernation implements SleepPolicy {
         offers.remove(leader.key().groupId());
         groups.process();
         if (offer.partners.equals(partnersOf(leader))) {
-            // One that seems to be down may be asleep with an older log.
+            // Notify the members that are not partners: a member that seems to be down may be asleep with an older
+            // log.
             agreements.notifyMembers(leader, offer.partners);
             groups.suspend(leader, Phase.ASLEEP);
         }
@@ -255,7 +260,9 @@ public final class Hibernation implements SleepPolicy {
 
     // ---- waking -----------------------------------------------------------------------------------------------------
 
-    /** As {@link #onRequest(Replica)}, but a request that needs no leader starts no election, and so never waits. */
+    /**
+     * As {@link #onRequest(Replica)}, but a snapshot or a read at an index wakes a parked replica without an election.
+     */
     @Override
     public boolean onRequest(Replica replica, Request request) {
         if (replica.sleep().phase == Phase.PARKED
@@ -266,7 +273,7 @@ public final class Hibernation implements SleepPolicy {
     }
 
     /**
-     * A caller's request is about to reach the replica. Its election, if it needs one, goes before those in the pacer's queues.
+     * Wakes the replica for a request. If the replica needs an election, that election bypasses the pacer's queues.
      *
      * @return false if the replica stays parked, because too many such elections are in progress
      */
@@ -323,7 +330,7 @@ public final class Hibernation implements SleepPolicy {
                 && message.term() == replica.raft().term();
     }
 
-    /** The sender has no leader, so it neither leads nor supports anybody. */
+    /** Ends the support between this replica and the sender of a pre-vote, which evidently has no leader. */
     private void onPreVote(Replica replica, Message.PreVote preVote) {
         RaftNode raft = replica.raft();
         agreements.useHeartbeats(replica, replica.hostOf(preVote.from()));
@@ -343,7 +350,7 @@ public final class Hibernation implements SleepPolicy {
             boolean unsure = replica.sleep().phase == Phase.UNSURE;
             groups.resume(replica);
             if (message instanceof Message.PreVote) {
-                groups.input(replica, new LocalInput.LeaderLost()); // it has restarted or stepped down
+                groups.input(replica, new LocalInput.LeaderLost()); // the leader has restarted or stepped down
             } else if (unsure && !replica.raft().support().reliesOnPulses()) {
                 // The leader may have seen no lapse, and then sends no heartbeats unless it is asked.
                 send(replica, leaderHost(replica), Sleep.Step.WAKE, 0);
@@ -353,7 +360,8 @@ public final class Hibernation implements SleepPolicy {
         }
         if (message instanceof Message.PreVote preVote
                 && replica.raft().suspension().isBetterCandidate(preVote)) {
-            // The sender's pacer has admitted an election for this group, which the sender is unlikely to win.
+            // Campaign too: the sender's pacer has admitted an election for this group, but the sender is unlikely to
+            // win.
             groups.input(replica, new LocalInput.ElectionDue());
         }
     }
@@ -401,7 +409,7 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onLeadership(Replica replica) {
-        onGone(replica); // the next leader may be unable to reach a replica that still relies on the former one
+        onGone(replica); // the next leader may be unable to reach a replica that relies on the former leader
         replica.sleep().triedElection &= replica.raft().leaderId() == 0;
     }
 
@@ -411,7 +419,7 @@ public final class Hibernation implements SleepPolicy {
         boolean returned = !pulses.isHeard(host);
         Lapse lapse = pulses.onPulse(host, pulse, timers.protocolNowNs());
         if (lapse != null) {
-            doubt(lapse);
+            queueRecheck(lapse);
         }
         if (returned) {
             scheduler.retrySooner(host);
@@ -421,7 +429,7 @@ public final class Hibernation implements SleepPolicy {
         if (replica != null) {
             offers.remove(pulse.groupId());
             agreements.onNotice(replica, host);
-            doubt(replica, host);
+            queueRecheck(replica, host);
         }
     }
 
@@ -438,7 +446,9 @@ public final class Hibernation implements SleepPolicy {
         losses.suspect(leader);
     }
 
-    /** Wakes the leaders whose member on that host may never have been started, because it cannot wake them itself. */
+    /**
+     * Wakes the leaders whose member on that host may never have been started. Such a member cannot wake its leader.
+     */
     public void onReachable(String host) {
         boolean forbidsSleep = peers.lacksFeature(host, Handshake.HIBERNATION);
         for (Replica replica : groups.all()) {
@@ -449,7 +459,7 @@ public final class Hibernation implements SleepPolicy {
             if (raft.role() == RoleKind.LEADER
                     && raft.matchedByAll() == 0
                     && !raft.isStreamingTo(replica.memberOn(host))) {
-                doubt(replica, host);
+                queueRecheck(replica, host);
             }
         }
     }
@@ -466,12 +476,12 @@ public final class Hibernation implements SleepPolicy {
             pulses.sendPulses(timers.nowNs(), timers.heartbeatPeriodNs());
         }
         for (Lapse lapse : pulses.expire(timers.protocolNowNs() - timers.backlogNs())) {
-            doubt(lapse);
+            queueRecheck(lapse);
         }
         losses.beat();
     }
 
-    private void doubt(Lapse lapse) {
+    private void queueRecheck(Lapse lapse) {
         offers.clear();
         lapses.add(lapse);
     }
@@ -486,13 +496,15 @@ public final class Hibernation implements SleepPolicy {
         return lapses.hasWork();
     }
 
-    /** Ends the support that rests on those pulses, and queues a sleeping replica that relied on them. */
+    /**
+     * Ends the replica's support if it depends on the lapsed pulses, and queues the replica to wake if it is asleep.
+     */
     private void applyLapse(Replica replica, Lapse lapse) {
         if (groups.areManyAwake() && replica.sleep().isAwake()) {
             sleepIfSettled(replica, lapse);
         }
         if (agreements.onLapse(replica, lapse)) {
-            doubt(replica, lapse.host());
+            queueRecheck(replica, lapse.host());
         }
         // A follower that woke while its leader's host was already silent need not wait out a second timeout.
         if (replica.sleep().isAwake()
@@ -509,8 +521,8 @@ public final class Hibernation implements SleepPolicy {
 
     /**
      * Puts a replica to sleep before its idle time is over, so that it renews its support when the pacer admits it. If
-     * thousands did so at once, their heartbeats would time out in the queues, and the elections would keep those long.
-     * A leader with a member on an older release stays awake, because that member needs heartbeats.
+     * thousands renewed at once, their heartbeats would time out in the queues, and the resulting elections would keep
+     * the queues long. A leader with a member on an older release stays awake, because that member needs heartbeats.
      */
     private void sleepIfSettled(Replica replica, Lapse lapse) {
         groups.process();
@@ -526,7 +538,7 @@ public final class Hibernation implements SleepPolicy {
         }
     }
 
-    private void doubt(Replica replica, String host) {
+    private void queueRecheck(Replica replica, String host) {
         boolean leads = replica.raft().role() == RoleKind.LEADER;
         if (leads ? replica.memberOn(host) != 0 : host.equals(leaderHost(replica))) {
             scheduler.queueToWake(replica);
@@ -546,7 +558,7 @@ public final class Hibernation implements SleepPolicy {
             return false;
         }
         long nowNs = timers.protocolNowNs();
-        if ((replica.sleep().used && !hasRested(replica) && pacer.tryAdmitUrgent(replica, nowNs))
+        if ((replica.sleep().used && !hasIdleTimePassed(replica) && pacer.tryAdmitUrgent(replica, nowNs))
                 || pacer.tryAdmit(replica, nowNs)) {
             return true;
         }

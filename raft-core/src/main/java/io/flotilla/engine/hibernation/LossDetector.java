@@ -29,7 +29,7 @@ public final class LossDetector {
     /** Bounds the replies that wait for a stalled log store. */
     private static final int MAX_WAITING_REPLIES = 1024;
 
-    /** A slow host gets at most this many more election timeouts. */
+    /** The timeout for a slow host is extended by at most this many election timeouts. */
     private static final int MAX_EXTRA_TIMEOUTS = 3;
 
     /** A member that has owed an answer since {@code unansweredNs}, and was suspected at {@code suspectedNs}. */
@@ -41,7 +41,9 @@ public final class LossDetector {
         long repliedNs = Long.MIN_VALUE;
         /** How long that echo took. */
         long roundTripNs;
-        /** A leader that waits to learn whether its heartbeat was lost; null if none has asked in this interval. */
+        /**
+         * A leader that waits to learn whether its heartbeat was lost; null if no leader has asked in this interval.
+         */
         @Nullable
         Replica waitingLeader;
 
@@ -88,7 +90,10 @@ public final class LossDetector {
         }
     }
 
-    /** Whether a later echo has overtaken the leader's last heartbeat to some member. Until then, echoes are sent. */
+    /**
+     * Whether the leader's last heartbeat to some member was lost, because a later echo has returned first. While that
+     * is unknown, this call requests another echo.
+     */
     boolean isRoundLost(Replica leader) {
         for (long member : leader.raft().membership().members().keySet()) {
             if (leader.raft().support().hasUnansweredRound(member)) {
@@ -106,7 +111,7 @@ public final class LossDetector {
     void beat() {
         long nowNs = timers.protocolNowNs();
         peers.forEach((host, peer) -> {
-            while (!peer.suspects.isEmpty() && isSettled(peer.suspects.element(), peer, nowNs)) {
+            while (!peer.suspects.isEmpty() && isAnsweredOrTimedOut(peer.suspects.element(), peer, nowNs)) {
                 resolve(peer.suspects.remove());
             }
             Replica leader = peer.suspects.isEmpty() ? peer.waitingLeader : peer.suspects.element().leader;
@@ -117,7 +122,7 @@ public final class LossDetector {
         });
     }
 
-    private boolean isSettled(Suspect suspect, Peer peer, long nowNs) {
+    private boolean isAnsweredOrTimedOut(Suspect suspect, Peer peer, long nowNs) {
         long timeoutNs = suspect.leader.electionTimeoutNs();
         long extraNs = Math.min(2 * peer.roundTripNs, MAX_EXTRA_TIMEOUTS * timeoutNs);
         long waitingSinceNs = Math.max(suspect.unansweredNs, peer.repliedNs + extraNs);
@@ -146,7 +151,7 @@ public final class LossDetector {
     }
 
     public void onEcho(Echo echo, String host) {
-        groups.process(); // the messages that arrived before it
+        groups.process(); // first handles the messages that arrived before the echo
         Peer peer = peers.get(host);
         if (!echo.isReply()) {
             reply(echo, host);

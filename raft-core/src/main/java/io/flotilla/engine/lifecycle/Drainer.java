@@ -39,7 +39,7 @@ public final class Drainer {
     /** By host: the leaderships that it had when the drain began, plus those it was given since. */
     private final Map<String, Integer> load = new TreeMap<>();
 
-    /** Leaders that wait for their turn. They may be asleep, or fall asleep meanwhile. */
+    /** Leaders whose transfer has not started yet. They may be asleep, or fall asleep meanwhile. */
     private final ArrayDeque<Replica> queued = new ArrayDeque<>();
 
     private boolean draining;
@@ -85,21 +85,27 @@ public final class Drainer {
         return !waiters.isEmpty();
     }
 
-    /** Called about once a second: a draining host can still win an election. */
+    /**
+     * Repeats the announcement and the transfers about once a second, because a draining host can still win an
+     * election.
+     */
     public void repeat() {
         if (draining) {
             announce();
             queueSleepingLeaders();
-            handOver();
+            startTransfers();
         }
     }
 
-    /** Called at every deadline check. */
+    /**
+     * Continues the transfers, and answers the callers once the drain is complete or has timed out. Called at every
+     * deadline check.
+     */
     public void poll() {
         if (waiters.isEmpty()) {
             return;
         }
-        if (handOver() || queueSleepingLeaders() || server.isServing() || server.received() != received) {
+        if (startTransfers() || queueSleepingLeaders() || server.isServing() || server.received() != received) {
             busyAtNs = timers.nowNs();
             received = server.received();
         }
@@ -126,8 +132,11 @@ public final class Drainer {
         });
     }
 
-    /** Gives each leadership to the eligible host with the fewest. Returns whether any transfer is in flight. */
-    private boolean handOver() {
+    /**
+     * Gives each leadership to the eligible host with the fewest leaderships. Returns whether any transfer is in
+     * flight.
+     */
+    private boolean startTransfers() {
         int inFlight = 0;
         for (int i = 0; i < groups.count(); i++) {
             inFlight += groups.get(i).failure() == null && groups.get(i).raft().isTransferring() ? 1 : 0;
@@ -139,7 +148,7 @@ public final class Drainer {
                 inFlight++;
             }
         }
-        // Then those whose transfer has failed, and those that were elected since.
+        // Once the queue is empty, handle the leaders whose transfer has failed or that were elected since.
         for (Replica leader : queued.isEmpty() ? groups.leaders().all() : List.<Replica>of()) {
             if (leader.raft().isTransferring()) {
                 continue;
@@ -153,7 +162,10 @@ public final class Drainer {
         return inFlight > 0 || !queued.isEmpty();
     }
 
-    /** Queues the leaders that fell asleep after a failed transfer, or while no host could take them. Returns whether any waits. */
+    /**
+     * Queues the leaders that fell asleep after a failed transfer, or while no host could take them. Returns whether
+     * any leader is queued.
+     */
     private boolean queueSleepingLeaders() {
         if (queued.isEmpty() && groups.suspended() > 0) {
             Map<String, ConnectionInfo> connections = peers.transport().connections();

@@ -35,7 +35,7 @@ final class Departures {
             uncommitted |= managed && !group.isMoving() && group.commitIndex() < group.membershipIndex();
         }
         for (String id : droppable) {
-            String reason = mayHoldAGroup(config, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
+            String reason = reasonToKeep(config, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
             if (reason != null) {
                 kept.put(id, reason);
             }
@@ -46,8 +46,11 @@ final class Departures {
         }
     }
 
-    /** Only a group's leader can show that a host that does not report its replica is not needed. */
-    private static @Nullable String mayHoldAGroup(PlacementConfig config, ClusterView.Host host, Set<Long> led) {
+    /**
+     * Returns why a group may still need a replica that this host has not reported; null if no group can. Only a
+     * group's leader can rule that out.
+     */
+    private static @Nullable String reasonToKeep(PlacementConfig config, ClusterView.Host host, Set<Long> led) {
         if (!host.up()) {
             long unknown =
                     config.groups() - led.stream().filter(config::manages).count();
@@ -71,7 +74,7 @@ final class Departures {
         return droppable;
     }
 
-    /** By host: why it stays although no known membership includes it. */
+    /** By leaving host: why the host cannot be dropped, although no known membership includes it. */
     SortedMap<String, String> kept() {
         return kept;
     }

@@ -37,7 +37,7 @@ final class Obstacles {
     private final Map<String, Long> downSinceNs = new TreeMap<>();
     private Map<Member, Long> blockedSinceNs = new TreeMap<>(ORDER);
 
-    /** The blocked members whose host has been paused for them. */
+    /** The blocked members that have already caused a pause of their host. */
     private final Set<Member> blamed = new TreeSet<>(ORDER);
     /** By group id: when a new member last failed to join. */
     private final Map<Long, Long> failedAtNs = new TreeMap<>();
@@ -54,7 +54,7 @@ final class Obstacles {
         failedAtNs.values().removeIf(atNs -> nowNs - atNs > REMEMBER_FAILURE_NS);
         groups.stream()
                 .filter(group -> group.isMoving() && isChangeable(group, config))
-                .forEach(group -> blame(group, nowNs));
+                .forEach(group -> pauseBlockedHosts(group, nowNs));
         downSinceNs
                 .keySet()
                 .removeIf(
@@ -82,7 +82,8 @@ final class Obstacles {
                 blocked.put(member, sinceNs);
                 blockedFor = Duration.ofNanos(nowNs - sinceNs);
             } else if (knownSinceNs != null && replica.state() == null) {
-                // A host reports no problem while it handles another invitation, which may fail too.
+                // Keep the member blocked: its host reports no problem while it handles another invitation, which may
+                // fail too.
                 blocked.put(member, knownSinceNs);
             }
             members.add(new ClusterView.Replica(
@@ -108,7 +109,7 @@ final class Obstacles {
     }
 
     /** Pauses the host of a blocked new member, once for each attempt. */
-    private void blame(ClusterView.Group group, long nowNs) {
+    private void pauseBlockedHosts(ClusterView.Group group, long nowNs) {
         for (ClusterView.Replica replica : group.replicas()) {
             if (replica.isJoining()
                     && replica.blockedFor().compareTo(Planner.STALLED) >= 0
@@ -119,7 +120,10 @@ final class Obstacles {
         }
     }
 
-    /** Puts new moves of groups that failed to join last, the latest failure at the end, so that they starve no others. */
+    /**
+     * Sorts the moves so that groups whose new member failed to join come last and cannot starve the others. The most
+     * recent failure is at the end. Groups that are already moving are not postponed.
+     */
     List<Move> order(List<Move> moves, ClusterView view, long nowNs) {
         if (failedAtNs.isEmpty()) {
             return moves;
@@ -132,7 +136,7 @@ final class Obstacles {
                 .toList();
     }
 
-    /** A transfer blocks its group's writes while it lasts, so one that has failed is not repeated at once. */
+    /** Pauses leadership transfers to a host after one has failed, because each attempt blocks the group's writes. */
     void onTransferFailed(String hostId, long nowNs) {
         leaders.onFailure(hostId, "", nowNs);
     }
@@ -147,19 +151,19 @@ final class Obstacles {
     }
 
     /** Why the change in progress cannot finish; null if nothing is known to prevent it. */
-    static @Nullable String ofMove(ClusterView.Group group, ClusterView view) {
+    static @Nullable String moveProblem(ClusterView.Group group, ClusterView view) {
         if (group.leader().isEmpty()) {
             return "the group has no leader";
         }
         for (ClusterView.Replica replica : group.replicas()) {
-            if (replica.state() == ReplicaRole.LEADER && ofReplica(replica, view) != null) {
-                return ofReplica(replica, view);
+            if (replica.state() == ReplicaRole.LEADER && replicaProblem(replica, view) != null) {
+                return replicaProblem(replica, view);
             }
         }
         int margin = 0;
         String missing = null;
         for (ClusterView.Replica replica : group.replicas()) {
-            String reason = ofReplica(replica, view);
+            String reason = replicaProblem(replica, view);
             if (reason != null && replica.isJoining()) {
                 return reason;
             }
@@ -171,10 +175,13 @@ final class Obstacles {
         return margin > 0 ? null : "the new voters have no majority; " + missing;
     }
 
-    /** The host of a working voter, one that stays if possible; null if there is none or the leader is not blocked. */
+    /**
+     * If the group's leader is blocked, returns the host of a healthy voter, preferably one that stays in the group;
+     * otherwise null.
+     */
     static @Nullable String successorOfBlockedLeader(ClusterView.Group group, ClusterView view) {
         if (group.replicas().stream()
-                .noneMatch(replica -> replica.state() == ReplicaRole.LEADER && ofReplica(replica, view) != null)) {
+                .noneMatch(replica -> replica.state() == ReplicaRole.LEADER && replicaProblem(replica, view) != null)) {
             return null;
         }
         return group.replicas().stream()
@@ -189,7 +196,7 @@ final class Obstacles {
                 .orElse(null);
     }
 
-    private static @Nullable String ofReplica(ClusterView.Replica replica, ClusterView view) {
+    private static @Nullable String replicaProblem(ClusterView.Replica replica, ClusterView view) {
         if (view.hosts()
                         .getOrDefault(replica.hostId(), ClusterView.Host.UP)
                         .downFor()
@@ -216,8 +223,8 @@ final class Obstacles {
                 .forEach((hostId, reason) -> lines.add("placement keeps leaving host " + hostId + ": " + reason));
         for (ClusterView.Group group : view.groups()) {
             String reason = group.isMoving()
-                    ? ofMove(group, view)
-                    : planned.contains(group.groupId()) ? null : ofRest(group, config, view);
+                    ? moveProblem(group, view)
+                    : planned.contains(group.groupId()) ? null : unplannedMoveProblem(group, config, view);
             if (reason != null) {
                 lines.add("placement cannot move " + name(group) + ": " + reason);
             }
@@ -231,7 +238,8 @@ final class Obstacles {
     }
 
     /** Why a group without a planned move stays on a leaving host, or off a host that it is pinned to. */
-    private static @Nullable String ofRest(ClusterView.Group group, PlacementConfig config, ClusterView view) {
+    private static @Nullable String unplannedMoveProblem(
+            ClusterView.Group group, PlacementConfig config, ClusterView view) {
         List<String> hosts = group.replicas().stream()
                 .map(ClusterView.Replica::hostId)
                 .sorted()
