@@ -118,7 +118,7 @@ public sealed interface HostMessage {
             implements HostMessage {
         /** The position of a constant is its code on the wire. */
         public enum Verdict {
-            /** The sender is an initial member, and counts only this store as that replica. */
+            /** The sender is an initial member, and accepts the asking replica only with this store. */
             ACCEPTED,
             /** The group counts another store as that replica, or has removed it. */
             REJECTED,

@@ -82,16 +82,15 @@ public final class LeaderBalancer implements EngineAgent {
             return 0;
         }
         announceAtNs = nowNs + ANNOUNCE_NS;
-        // A host that sends no count is given no leaderships.
-        if (suspended.getAsBoolean()
-                || !engine.acceptsLeaders()
-                || !engine.describeStuckCalls().isEmpty()) {
+        if (suspended.getAsBoolean() || !engine.acceptsLeaders()) {
             return 0;
         }
         List<ReplicaHandle> led = replicas.all().stream()
                 .filter(handle -> handle.leader().replicaId() == handle.config().replicaId())
                 .toList();
-        engine.workers().broadcast(new HostMessage.LeaderCount(led.size()));
+        if (engine.describeStuckCalls().isEmpty()) { // a host that sends no count is given no leaderships
+            engine.workers().broadcast(new HostMessage.LeaderCount(led.size()));
+        }
         removeFinished(nowNs);
         if (nowNs - roundAtNs >= 0 && transfers.isEmpty()) {
             roundAtNs = nowNs + settings.interval().toNanos();

@@ -51,7 +51,6 @@ final class Leader extends Role {
     /** A read on another replica may wait for entries up to here. */
     private long remoteReadIndex;
 
-    private boolean timeoutNowSent;
     /** The newest membership may have removed members. They are notified once it is committed. */
     private boolean removalNoticePending;
     /** Whether a membership change is in progress, or this leader is not a voter of the current membership. */
@@ -439,16 +438,15 @@ final class Leader extends Role {
         } else if (raft().transferTarget() != 0) {
             raft().endTransfer(target, false, "a transfer to " + raft().transferTarget() + " is in progress");
         } else {
-            timeoutNowSent = false;
             raft().beginTransfer(target);
         }
     }
 
     /** Sends TimeoutNow once the transfer target has the whole log (thesis §3.10). */
     private void pushTransfer() {
-        Progress target = timeoutNowSent ? null : replication.progress(raft().transferTarget());
+        Progress target = raft().timeoutNowSent ? null : replication.progress(raft().transferTarget());
         if (target != null && target.match() == log.lastIndex()) {
-            timeoutNowSent = true;
+            raft().timeoutNowSent = true;
             lease.disable();
             raft().outbox()
                     .send(new TimeoutNow(

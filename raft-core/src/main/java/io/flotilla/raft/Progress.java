@@ -267,7 +267,7 @@ final class Progress {
     }
 
     /** The requested entries have arrived. */
-    void read() {
+    void onEntriesLoaded() {
         state = State.REPLICATE;
     }
 

@@ -72,6 +72,8 @@ final class Raft {
     private long applyTo;
 
     private @Nullable Transfer transfer;
+    /** Whether TimeoutNow was sent for the current transfer. */
+    boolean timeoutNowSent;
     /** The lowest match index of all members, as far as known. */
     private long matchedByAll;
 
@@ -310,6 +312,7 @@ final class Raft {
     }
 
     void beginTransfer(long target) {
+        timeoutNowSent = false;
         transfer = new Transfer(target, nowNs + config.electionTimeoutNs());
     }
 

@@ -415,7 +415,7 @@ final class Replication {
             progress.needsSnapshot();
             return;
         }
-        progress.read();
+        progress.onEntriesLoaded();
         if (read.blocks().isEmpty()) {
             progress.unreachable();
             return;

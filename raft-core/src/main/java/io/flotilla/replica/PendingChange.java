@@ -39,7 +39,7 @@ final class PendingChange {
     private long sentForIndex = -1;
 
     private long sentNs;
-    /** Whether a committed membership has included this edit in its target. */
+    /** Whether the target of a committed membership contains this edit. */
     private boolean accepted;
 
     PendingChange(ReconfigureRequest request, Replica replica, ReplicaServices services) {

@@ -29,7 +29,7 @@ public final class ReadRequest extends TimedRequest<@Nullable Object> {
         return query;
     }
 
-    /** The index that must be applied first, {@link #READ_INDEX} or {@link #LEASE}. */
+    /** The index to apply before reading, or one of the special values {@link #READ_INDEX} and {@link #LEASE}. */
     public long index() {
         return index;
     }

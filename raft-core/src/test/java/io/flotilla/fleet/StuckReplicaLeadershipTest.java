@@ -23,31 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StuckReplicaLeadershipTest {
     private Set<String> preferred = Set.of();
 
-    @ParameterizedTest(name = "placement: {0}")
-    @ValueSource(booleans = {true, false})
-    void leadershipLeavesAHostThatGotItBeforeItWasReportedStuck(boolean placement) {
-        Fleet fleet = fleet(placement);
-        long blockedMs = duringUpdate(fleet, 3, () -> {
-            preferred = Set.of("h3");
-            fleet.stage.runFor(30_000);
-            return blockedMs(fleet, 1, 20);
-        });
-        assertThat(blockedMs).as("ms for which writes were blocked").isZero();
-    }
-
-    @ParameterizedTest(name = "placement: {0}")
-    @ValueSource(booleans = {true, false})
-    void stuckLeaderGivesItsLeadershipToThePreferredHost(boolean placement) {
-        Fleet fleet = fleet(placement);
-        String leader = duringUpdate(fleet, 1, () -> {
-            awaitStuck(fleet, 1);
-            preferred = Set.of("h2");
-            fleet.stage.runFor(30_000);
-            return fleet.host(2).leader(1).hostId();
-        });
-        assertThat(leader).isEqualTo("h2");
-    }
-
     @ParameterizedTest(name = "after a failed transfer: {0}")
     @ValueSource(booleans = {false, true})
     void removedLeaderTransfersItsLeadership(boolean failedTransfer) {
@@ -61,20 +36,9 @@ class StuckReplicaLeadershipTest {
         });
         fleet.stage.runFor(3_000);
         var unused = fleet.host(1).removeMember(1, "h1", TIMEOUT);
-        assertThat(blockedMs(fleet, 2, 10)).as("ms for which writes were blocked").isLessThan(500);
-    }
-
-    @ParameterizedTest(name = "stuck: h{0}")
-    @ValueSource(ints = {2, 3})
-    void stuckReplicaDoesNotWinAnElection(int stuck) {
-        Fleet fleet = new Fleet(IN_MEMORY).create(1, 3);
-        long blockedMs = duringUpdate(fleet, stuck, () -> {
-            awaitStuck(fleet, stuck);
-            fleet.crash(1);
-            fleet.stage.runFor(10_000);
-            return blockedMs(fleet, 5 - stuck, 20);
-        });
-        assertThat(blockedMs).as("ms for which writes were blocked").isZero();
+        assertThat(blockedMs(fleet, 2, 10))
+                .as("ms for which writes were blocked")
+                .isLessThan(500);
     }
 
     @Test

@@ -25,6 +25,12 @@ public final class Drainer {
 
     private static final int MAX_TRANSFERS = 512;
 
+    /** The longest pause between transfers of a group to the same host. Each failed transfer blocks its writes. */
+    private static final long MAX_PAUSE_NS = 60_000_000_000L;
+
+    /** A transfer to {@code host}. After {@code pauseNs}, the next one may go to that host again. */
+    private record Attempt(String host, long startedNs, long pauseNs) {}
+
     private record Waiter(long deadlineNs, CompletableFuture<List<Long>> done) {}
 
     private final ActiveReplicas groups;
@@ -33,8 +39,8 @@ public final class Drainer {
     private final Peers peers;
     private final PeerRequestServer server;
     private final List<Waiter> waiters = new ArrayList<>(0);
-    /** By group: the host of the latest transfer, which is avoided if that transfer fails. */
-    private final Map<Long, String> targets = new TreeMap<>();
+    /** By group: the latest transfer, whose host is avoided if that transfer fails. */
+    private final Map<Long, Attempt> attempts = new TreeMap<>();
 
     /** By host: the leaderships that it had when the drain began, plus those it was given since. */
     private final Map<String, Integer> load = new TreeMap<>();
@@ -75,7 +81,7 @@ public final class Drainer {
     /** Ends the drain. Callers that still wait get the groups that are led here. */
     public void cancel() {
         draining = false;
-        targets.clear();
+        attempts.clear();
         queued.clear();
         announce();
         answer(true);
@@ -196,13 +202,13 @@ public final class Drainer {
 
     private boolean transfer(Replica leader) {
         long electionNs = leader.electionTimeoutNs();
+        Attempt last = attempts.get(leader.key().groupId());
         long best = 0;
         String bestHost = "";
         long bestCost = Long.MAX_VALUE;
         for (long voter : leader.raft().responsiveVoters(timers.protocolNowNs() - electionNs)) {
             String host = leader.raft().membership().voters().getOrDefault(voter, "");
-            long cost =
-                    host.equals(targets.get(leader.key().groupId())) ? Integer.MAX_VALUE : load.getOrDefault(host, 0);
+            long cost = last != null && host.equals(last.host) ? Integer.MAX_VALUE : load.getOrDefault(host, 0);
             if (cost < bestCost && !peers.incarnations().loads().isDraining(host, timers.nowNs())) {
                 best = voter;
                 bestHost = host;
@@ -212,8 +218,15 @@ public final class Drainer {
         if (best == 0) {
             return !leader.raft().hasCommittedInTerm(); // a new leader has yet to hear from its voters
         }
+        long pauseNs = 0;
+        if (last != null && last.host.equals(bestHost)) {
+            if (timers.nowNs() - last.startedNs < last.pauseNs) {
+                return true; // counts as in flight, so that the drain waits for the next attempt
+            }
+            pauseNs = Math.min(MAX_PAUSE_NS, Math.max(4 * electionNs, 2 * last.pauseNs));
+        }
         load.merge(bestHost, 1, Integer::sum);
-        targets.put(leader.key().groupId(), bestHost);
+        attempts.put(leader.key().groupId(), new Attempt(bestHost, timers.nowNs(), pauseNs));
         groups.input(leader, new LocalInput.Transfer(best));
         return true;
     }

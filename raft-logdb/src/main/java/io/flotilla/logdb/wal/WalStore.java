@@ -297,7 +297,8 @@ public final class WalStore implements OrderedStore {
                 txn.commit();
             }
             spaceReserved = backingStore.reserve(bytesToReserve(), true);
-            pending = new PendingChanges(null, pending.newer()); // last: the writer may now use the backing store
+            // Do this last, because it lets the writer use the backing store.
+            pending = new PendingChanges(null, pending.newer());
         } catch (StoreFullException e) {
             spaceReserved = false; // the changes stay pending, and the next transaction writes them directly
         } catch (LogDbException e) {
