@@ -57,12 +57,22 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** This replica is not the leader, and the caller disabled forwarding. */
+    /** This replica is not the leader, and the caller disabled forwarding; or it is not the leader of the expected term. */
     public static final class NotLeader extends FlotillaException {
         private final LeaderInfo leader;
 
         public NotLeader(LeaderInfo leader) {
             super(Outcome.NOT_APPLIED, "not the leader; known leader: " + leader, null, false);
+            this.leader = leader;
+        }
+
+        public NotLeader(LeaderInfo leader, long expectedTerm) {
+            super(
+                    Outcome.NOT_APPLIED,
+                    "not the leader of term " + expectedTerm + "; known leader: " + leader
+                            + "; stop the tasks of that term",
+                    null,
+                    false);
             this.leader = leader;
         }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A typed view of one group, with commands {@code C}, queries {@code Q} and results {@code R}. It works on any host;
- * only {@link #readAtIndex} and {@link #staleRead} need a local replica. Immutable, thread safe and cheap to create.
+ * only {@link #proposeInTerm}, {@link #readAtIndex} and {@link #staleRead} need a local replica. Immutable, thread safe and cheap to create.
  *
  * <pre>{@code
  * GroupClient<Transfer, Integer, Statement> book = GroupClient.of(host, groupId, codec);
@@ -64,6 +64,11 @@ public final class GroupClient<C, Q, R> {
     /** Proposes a command once; see {@link NodeHost#propose(long, byte[], Duration)}. */
     public CompletableFuture<Applied<R>> propose(C command, Duration timeout) {
         return call(() -> host.propose(groupId, encode(codec.commands(), command), timeout), this::applied);
+    }
+
+    /** Proposes a command only if the local replica is the leader of {@code term}; see {@link NodeHost#proposeInTerm}. */
+    public CompletableFuture<Applied<R>> proposeInTerm(long term, C command, Duration timeout) {
+        return call(() -> host.proposeInTerm(groupId, term, encode(codec.commands(), command), timeout), this::applied);
     }
 
     /** Opens a session for the methods below; see {@link NodeHost#openSession}. The caller closes it. */

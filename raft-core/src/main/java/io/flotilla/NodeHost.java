@@ -142,6 +142,18 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
+     * Proposes a command only if the local replica is the leader of {@code term}. The term is checked when the entry is
+     * appended, so the command is applied before every command of a later leader, or never. It is not forwarded or retried.
+     *
+     * @param term at least 1; usually from {@link io.flotilla.statemachine.LeaderAware#onLeaderStart}
+     * @return as {@link #propose(long, byte[], Duration)}. Once that leadership has ended, fails as described for {@link Routing#LOCAL_ONLY},
+     *     also if the replica leads a later term
+     */
+    public CompletableFuture<ProposalResult> proposeInTerm(long groupId, long term, byte[] payload, Duration timeout) {
+        return host.requests.proposeInTerm(groupId, term, Objects.requireNonNull(payload, "payload"), timeout);
+    }
+
+    /**
      * Proposes or repeats a command that a session has prepared, on this host or on another. It is retried until the
      * deadline, and applied at most once. See {@link Session#propose(byte[], Duration)} for errors.
      */

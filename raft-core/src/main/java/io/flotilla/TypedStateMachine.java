@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class TypedStateMachine<C, Q, R> implements StateMachine {
     private final GroupCodec<C, Q, R> codec;
+    private @Nullable Command applying;
 
     protected TypedStateMachine(GroupCodec<C, Q, R> codec) {
         this.codec = Objects.requireNonNull(codec, "codec");
@@ -26,6 +27,19 @@ public abstract class TypedStateMachine<C, Q, R> implements StateMachine {
      * an exception quarantines the replica.
      */
     protected abstract R apply(C command, long index) throws Exception;
+
+    /**
+     * Returns the log entry that {@link #apply} is applying, for its {@linkplain Command#term term} and {@linkplain Command#timeMs time}.
+     *
+     * @throws IllegalStateException outside {@code apply}
+     */
+    protected Command appliedEntry() {
+        Command entry = applying;
+        if (entry == null) {
+            throw new IllegalStateException("no command is being applied; call appliedEntry only from apply");
+        }
+        return entry;
+    }
 
     /** Answers a query without changing the state. The result is encoded before the next command is applied. */
     protected abstract R query(Q query) throws Exception;
@@ -58,8 +72,13 @@ public abstract class TypedStateMachine<C, Q, R> implements StateMachine {
 
     @Override
     public final Result update(Command command) throws Exception {
-        R result = apply(codec.commands().decode(command.copyBytes()), command.index());
-        return Result.of(codec.results().encode(result));
+        applying = command;
+        try {
+            R result = apply(codec.commands().decode(command.copyBytes()), command.index());
+            return Result.of(codec.results().encode(result));
+        } finally {
+            applying = null;
+        }
     }
 
     @Override

@@ -14,7 +14,9 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
                 || parts.hibernation.hasBacklog()
                 || parts.admission.waiting() > 0;
         boolean loaded = parts.counters.load().isLoaded() || parts.memberStarts.hasWork();
-        return parts.timers.nextDeadlineNs(parts.groups, callersWait, loaded, parts.hibernation.nextBeatNs());
+        return Math.min(
+                parts.groupTimers.nextDueNs(),
+                parts.timers.nextDeadlineNs(parts.groups, callersWait, loaded, parts.hibernation.nextBeatNs()));
     }
 
     @Override

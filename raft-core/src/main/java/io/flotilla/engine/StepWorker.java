@@ -126,7 +126,7 @@ public final class StepWorker implements EngineAgent {
         int work = drainEvents(EVENTS_PER_ITERATION);
         work += drainNetwork(work < EVENTS_PER_ITERATION) + parts.hibernation.applyLapses();
         groups.process();
-        work += drainControls(CONTROLS_PER_ITERATION) + drainRequests();
+        work += drainControls(CONTROLS_PER_ITERATION) + parts.groupTimers.run(nowNs) + drainRequests();
         work += timers.run(periodic, groups);
         groups.process();
         work += flush();

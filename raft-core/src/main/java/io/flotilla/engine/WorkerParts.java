@@ -26,6 +26,7 @@ import io.flotilla.engine.snapshot.SnapshotSender;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Admission;
 import io.flotilla.engine.worker.Counters;
+import io.flotilla.engine.worker.GroupTimers;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.StartingReplicas;
@@ -42,6 +43,7 @@ final class WorkerParts {
     final StartingReplicas starting = new StartingReplicas();
     final Inbox inbox;
     final Timers timers;
+    final GroupTimers groupTimers;
     final Admission admission;
     final ActiveReplicas groups;
     final Outbound outbound;
@@ -69,6 +71,7 @@ final class WorkerParts {
         EngineConfig config = context.config();
         inbox = new Inbox(MemoryShares.inboundFrames(config));
         timers = new Timers(config, context.clock().nanoTime());
+        groupTimers = new GroupTimers(inbox);
         admission = new Admission(inbox, timers, context.limits().groupsInProgress());
         groups = new ActiveReplicas(timers, admission, config, context.limits());
         outbound = new Outbound(context.transport());
@@ -83,7 +86,18 @@ final class WorkerParts {
         deletion = new ReplicaDeletion(writes, saves, outbound, userCode, context.destroyed(), context.events());
         drainer = new Drainer(groups, timers, outbound, context.peers(), server);
         WorkerServices services = new WorkerServices(
-                inbox, context, timers, groups, writes, outbound, router, userCode, saves, deletion, snapshotSender);
+                inbox,
+                context,
+                timers,
+                groupTimers,
+                groups,
+                writes,
+                outbound,
+                router,
+                userCode,
+                saves,
+                deletion,
+                snapshotSender);
         Lifecycle.Host host = new Lifecycle.Host(
                 config,
                 context.limits(),

@@ -14,6 +14,7 @@ import io.flotilla.engine.snapshot.SnapshotScheduler;
 import io.flotilla.engine.snapshot.SnapshotSender;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.ApplyWork;
+import io.flotilla.engine.worker.GroupTimers;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
@@ -28,6 +29,7 @@ import io.flotilla.model.Update;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Completions;
+import io.flotilla.replica.GroupClock;
 import io.flotilla.replica.LookupTask;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
@@ -55,6 +57,7 @@ final class WorkerServices implements ReplicaServices {
     private final Inbox inbox;
     private final EngineContext context;
     private final Timers timers;
+    private final GroupTimers groupTimers;
     private final ActiveReplicas groups;
     private final PendingWrites writes;
     private final Outbound outbound;
@@ -75,6 +78,7 @@ final class WorkerServices implements ReplicaServices {
             Inbox inbox,
             EngineContext context,
             Timers timers,
+            GroupTimers groupTimers,
             ActiveReplicas groups,
             PendingWrites writes,
             Outbound outbound,
@@ -86,6 +90,7 @@ final class WorkerServices implements ReplicaServices {
         this.inbox = inbox;
         this.context = context;
         this.timers = timers;
+        this.groupTimers = groupTimers;
         this.groups = groups;
         this.writes = writes;
         this.outbound = outbound;
@@ -276,6 +281,11 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public String hostId() {
         return context.incarnations().ownHostId();
+    }
+
+    @Override
+    public void reschedule(GroupClock clock) {
+        groupTimers.reschedule(clock);
     }
 
     @Override

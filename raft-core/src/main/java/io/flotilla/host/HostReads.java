@@ -129,12 +129,12 @@ public final class HostReads implements Reads {
     private static LogEntry entry(EntryBlock block, EntryCursor cursor) {
         byte[] bytes = block.bytes();
         int start = cursor.payloadOffset();
-        int end = start + cursor.payloadLength();
-        if (cursor.kind() == EntryKind.COMMAND) {
+        int end = start + cursor.contentLength();
+        if (EntryKind.isCommand(cursor.kind())) {
             return new LogEntry(
                     cursor.index(), block.term(), LogEntry.Type.COMMAND, Arrays.copyOfRange(bytes, start, end), 0, 0);
         }
-        if (cursor.kind() == EntryKind.SESSION
+        if (EntryKind.isSession(cursor.kind())
                 && SessionEntry.operation(bytes, start, end - start) == SessionEntry.COMMAND) {
             return new LogEntry(
                     cursor.index(),

@@ -15,6 +15,7 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.DelayRequest;
+import io.flotilla.request.FencedProposal;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
@@ -50,21 +51,43 @@ public final class RequestIntake {
             Duration timeout,
             Routing routing) {
         if (length > Limits.MAX_PAYLOAD_BYTES) {
-            return metrics()
-                    .refused(
-                            HostMetrics.Operation.PROPOSAL,
-                            new FlotillaException.PayloadTooBig(length, Limits.MAX_PAYLOAD_BYTES));
+            return refuse(new FlotillaException.PayloadTooBig(length, Limits.MAX_PAYLOAD_BYTES));
         }
-        Proposal proposal = new Proposal(
+        return countAndOffer(new Proposal(
                 groupId,
                 EntryKind.COMMAND,
                 copy(length, payload, buffer, offset),
                 Request.timeoutNs(timeout),
                 routing,
-                metrics().now());
+                metrics().now()));
+    }
+
+    private Proposal countAndOffer(Proposal proposal) {
         metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         offer(proposal);
         return proposal;
+    }
+
+    /** Proposes a copy of {@code payload} if the local replica is the leader of {@code term}. */
+    public CompletableFuture<ProposalResult> proposeInTerm(long groupId, long term, byte[] payload, Duration timeout) {
+        if (payload.length > Limits.MAX_PAYLOAD_BYTES) {
+            return refuse(new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_PAYLOAD_BYTES));
+        }
+        if (term < 1) {
+            return refuse(new FlotillaException.InvalidRequest(
+                    "the expected term is " + term + ", but terms start at 1; pass the term from onLeaderStart"));
+        }
+        return countAndOffer(new FencedProposal(
+                groupId,
+                term,
+                EntryKind.COMMAND,
+                payload.clone(),
+                Request.timeoutNs(timeout),
+                metrics().now()));
+    }
+
+    private CompletableFuture<ProposalResult> refuse(FlotillaException cause) {
+        return metrics().refused(HostMetrics.Operation.PROPOSAL, cause);
     }
 
     /** Gives a request its memory permit and queues it, or fails it. */

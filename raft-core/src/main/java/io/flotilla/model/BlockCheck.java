@@ -69,6 +69,10 @@ final class BlockCheck {
                 throw new CorruptBlockException("entry " + i + " of " + count + " at byte " + position
                         + " must have a length within " + left + ", found " + payload);
             }
+            if (payload < Long.BYTES) {
+                int least = EntryKind.timestampLength(bytes[offset + position + EntryBlock.ENTRY_KIND_OFFSET]);
+                check(payload >= least, "the length of an entry with a timestamp must be at least ", least, payload);
+            }
             position += ENTRY_HEADER_LENGTH + payload;
         }
         if (position != length) {

@@ -58,7 +58,28 @@ public final class EntryBlockBuilder {
 
     /** A block of one or more entries of the same kind. Copies each payload once. */
     public static EntryBlock of(byte kind, List<byte[]> payloads, long firstIndex, long term, long groupUid) {
-        int length = EntryBlock.HEADER_LENGTH;
+        return encode(kind, payloads, -1, firstIndex, term, groupUid);
+    }
+
+    /**
+     * As {@link #of}, but adds a timestamp to each payload.
+     *
+     * @param kind {@link EntryKind#TIMER}, or a command or session kind, which is replaced by its timed form
+     * @param timeMs the group time; not negative
+     */
+    public static EntryBlock timed(
+            byte kind, List<byte[]> payloads, long timeMs, long firstIndex, long term, long groupUid) {
+        byte timedKind = (byte) (kind | EntryKind.TIMER);
+        if (timeMs < 0 || EntryKind.timestampLength(timedKind) == 0) {
+            throw new IllegalArgumentException("an entry of kind " + kind + " cannot have the timestamp " + timeMs);
+        }
+        return encode(timedKind, payloads, timeMs, firstIndex, term, groupUid);
+    }
+
+    private static EntryBlock encode(
+            byte kind, List<byte[]> payloads, long timeMs, long firstIndex, long term, long groupUid) {
+        int timestampLength = timeMs < 0 ? 0 : Long.BYTES;
+        int length = EntryBlock.HEADER_LENGTH + payloads.size() * timestampLength;
         for (int i = 0; i < payloads.size(); i++) {
             length += EntryBlock.ENTRY_HEADER_LENGTH + payloads.get(i).length;
         }
@@ -67,11 +88,15 @@ public final class EntryBlockBuilder {
         int at = EntryBlock.HEADER_LENGTH;
         for (int i = 0; i < payloads.size(); i++) {
             byte[] payload = payloads.get(i);
-            buffer.putInt(at, payload.length, LE);
+            buffer.putInt(at, payload.length + timestampLength, LE);
             bytes[at + EntryBlock.ENTRY_KIND_OFFSET] = kind;
             at += EntryBlock.ENTRY_HEADER_LENGTH;
             System.arraycopy(payload, 0, bytes, at, payload.length);
             at += payload.length;
+            if (timestampLength > 0) {
+                buffer.putLong(at, timeMs, LE);
+                at += timestampLength;
+            }
         }
         return withHeader(bytes, firstIndex, payloads.size(), term, groupUid);
     }

@@ -70,4 +70,16 @@ public final class EntryCursor {
     public int payloadLength() {
         return payloadLength;
     }
+
+    /** Length of the payload in bytes, without the timestamp at its end. */
+    public int contentLength() {
+        return payloadLength - EntryKind.timestampLength(kind);
+    }
+
+    /** The entry's timestamp in milliseconds of group time; -1 if it has none. */
+    public long timestampMs() {
+        return EntryKind.timestampLength(kind) == 0
+                ? -1
+                : buffer.getLong(position - Long.BYTES, ByteOrder.LITTLE_ENDIAN);
+    }
 }

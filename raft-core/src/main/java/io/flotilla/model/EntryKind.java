@@ -12,6 +12,13 @@ public final class EntryKind {
     /** Opens or closes a client session, or carries a command of one. Requires {@link GroupFeatures#SESSIONS}. */
     public static final byte SESSION = 3;
 
+    /** A timer. Its payload is only a timestamp. This kind and the next two require {@link GroupFeatures#TIME}. */
+    public static final byte TIMER = 16;
+    /** The payload of a {@link #COMMAND}, followed by a timestamp. */
+    public static final byte TIMED_COMMAND = 17;
+    /** The payload of a {@link #SESSION} entry, followed by a timestamp. */
+    public static final byte TIMED_SESSION = 19;
+
     private EntryKind() {}
 
     /**
@@ -19,6 +26,21 @@ public final class EntryKind {
      * skipped.
      */
     public static boolean isKnown(byte kind) {
-        return kind >= EMPTY && kind <= SESSION;
+        return (kind >= EMPTY && kind <= SESSION) || timestampLength(kind) > 0;
+    }
+
+    /** Returns whether the kind is a user's command outside a session, with or without a timestamp. */
+    public static boolean isCommand(byte kind) {
+        return kind == COMMAND || kind == TIMED_COMMAND;
+    }
+
+    /** Returns whether the kind is a session entry, with or without a timestamp. */
+    public static boolean isSession(byte kind) {
+        return kind == SESSION || kind == TIMED_SESSION;
+    }
+
+    /** Returns 8 if the payload of this kind ends with the group time in milliseconds, little endian; otherwise 0. */
+    public static int timestampLength(byte kind) {
+        return kind == TIMER || kind == TIMED_COMMAND || kind == TIMED_SESSION ? Long.BYTES : 0;
     }
 }

@@ -30,6 +30,8 @@ final class ApplyFeed {
     private final ReplicaMachine machine;
 
     private final ReplicaServices services;
+    /** Null unless the state machine has leader callbacks. */
+    private final @Nullable LeaderEvents leaderEvents;
     /** The task object that is reused; null until it is needed, and while the replica sleeps. */
     private @Nullable ApplyTask reused;
 
@@ -59,6 +61,7 @@ final class ApplyFeed {
         this.machine = machine;
         this.services = services;
         this.applied = machine.appliedIndex();
+        this.leaderEvents = machine.isLeaderAware() ? new LeaderEvents(raft) : null;
     }
 
     long appliedIndex() {
@@ -119,6 +122,12 @@ final class ApplyFeed {
     /** Submits the next task, unless one is in flight or there is no work. Returns whether it did. */
     boolean feed(long wanted) {
         long applyTo = paused ? applied : wanted;
+        if (leaderEvents != null) {
+            if (!busy && !paused && submit(leaderEvents.take(applied))) {
+                return true;
+            }
+            applyTo = Math.min(applyTo, leaderEvents.applyLimit());
+        }
         boolean syncs = syncWanted && !paused;
         if (busy || (applyTo <= applied && !syncs && lookups.isEmpty())) {
             return false;
@@ -139,6 +148,34 @@ final class ApplyFeed {
             task.lookups.addAll(lookups);
             lookups.clear();
         }
+        busy = true;
+        services.apply(task);
+        return true;
+    }
+
+    /** The replica's role or term has changed. */
+    void onLeadership() {
+        if (leaderEvents != null) {
+            leaderEvents.onLeadership();
+        }
+    }
+
+    /** Reports the end of a disabled replica's leadership. If a task is running, call this again when it has ended. */
+    void stopLeading() {
+        if (leaderEvents != null && !busy) {
+            submit(leaderEvents.takeStop());
+        }
+    }
+
+    private boolean submit(LeaderEvents.@Nullable Event event) {
+        if (event == null) {
+            return false;
+        }
+        ApplyTask task = task();
+        task.leaderEvent = event;
+        task.low = applied + 1;
+        task.high = task.low;
+        taskBytes = 0;
         busy = true;
         services.apply(task);
         return true;
@@ -178,7 +215,7 @@ final class ApplyFeed {
             }
             return false;
         }
-        high = Math.min(high, limitBytes(task.blocks) + 1);
+        high = Math.min(high, limitBlocks(task.blocks, high) + 1);
         task.low = low;
         task.high = high;
         replica.requests().proposals().take(low, high, task.batches);
@@ -191,10 +228,12 @@ final class ApplyFeed {
         return true;
     }
 
-    /** Removes the blocks beyond {@link #MAX_TASK_BYTES}, and returns the last index of the others. */
-    private long limitBytes(List<EntryBlock> blocks) {
+    /** Removes the blocks from index {@code high} on or beyond {@link #MAX_TASK_BYTES}, and returns the last index of the others. */
+    private long limitBlocks(List<EntryBlock> blocks, long high) {
         int count = 0;
-        while (count < blocks.size() && taskBytes < MAX_TASK_BYTES) {
+        while (count < blocks.size()
+                && taskBytes < MAX_TASK_BYTES
+                && blocks.get(count).firstIndex() < high) {
             taskBytes += blocks.get(count++).length();
         }
         if (count < blocks.size()) {
@@ -224,7 +263,7 @@ final class ApplyFeed {
         return applies;
     }
 
-    /** The task has failed. No other task follows. */
+    /** The task has failed. No further entries are applied. */
     void onFailed(ApplyTask failed) {
         failed.clear();
         busy = false;

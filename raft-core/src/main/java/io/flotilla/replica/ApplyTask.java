@@ -32,6 +32,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
     long low;
 
     long high;
+    /** The leader callback that the task runs instead of applying; null for none. */
+    LeaderEvents.@Nullable Event leaderEvent;
     /** Whether the task syncs the state machine instead of applying. */
     boolean syncOnly;
     /** The index that the sync made durable; 0 for none. */
@@ -68,7 +70,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     /** Whether this task may block, usually on a disk, and so must run on an apply thread. */
     public boolean mayBlock() {
-        return syncOnly || (low < high && machine.applyMayBlock());
+        return syncOnly || leaderEvent != null || (low < high && machine.applyMayBlock());
     }
 
     /** Runs user code, on an apply thread or, if it does not block, on the step worker. */
@@ -79,6 +81,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
         try {
             if (syncOnly) {
                 sync();
+            } else if (leaderEvent != null) {
+                machine.notifyLeadership(leaderEvent.term(), leaderEvent.started());
             } else if (low < high) {
                 long startNs = metrics.now();
                 machine.apply(blocks, low, high, batches.isEmpty() ? null : this);
@@ -191,6 +195,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         lookups.clear();
         started = false;
         syncOnly = false;
+        leaderEvent = null;
         syncProblem = null;
         checkpoint = null;
         failure = null;

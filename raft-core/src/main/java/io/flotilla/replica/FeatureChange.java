@@ -58,12 +58,12 @@ final class FeatureChange {
         return null;
     }
 
-    /** The feature bits that every member supports. */
+    /** The feature bits that every member supports. Group time is omitted until it is used, so that hosts of release 0.3 can still join. */
     static long common(Membership membership, ReplicaServices services) {
         return membership.features().supported()
                 | invitedHosts(membership).stream()
                         .mapToLong(services::featuresOf)
-                        .reduce(GroupFeatures.known(), (a, b) -> a & b);
+                        .reduce(GroupFeatures.known() & ~GroupFeatures.TIME, (a, b) -> a & b);
     }
 
     /**
@@ -82,6 +82,8 @@ final class FeatureChange {
             return "sessions";
         } else if (feature == GroupFeatures.LEASES) {
             return "leases";
+        } else if (feature == GroupFeatures.TIME) {
+            return "group time";
         }
         return feature == GroupFeatures.WITNESSES ? "witnesses" : "destroying groups";
     }

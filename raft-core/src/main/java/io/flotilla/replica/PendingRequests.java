@@ -9,6 +9,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.request.FencedProposal;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import io.flotilla.request.ReadRequest;
@@ -48,6 +49,8 @@ final class PendingRequests {
     private final IndexedReads indexedReads = new IndexedReads();
     /** Some waiting proposal may belong to a session. */
     private boolean mayHaveSessionEntries;
+    /** The term that all waiting {@link FencedProposal}s expect; 0 if there are none, and -1 if their terms may differ. */
+    private long fencedTerm;
     /** Lookups that run, or wait for a thread. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
     /** Whether lookups run in the apply task, because they must not overlap with updates. */
@@ -146,6 +149,9 @@ final class PendingRequests {
         }
         proposals.waiting().addLast(proposal);
         mayHaveSessionEntries |= proposal.kind() == EntryKind.SESSION;
+        if (proposal instanceof FencedProposal fenced && fenced.term() != fencedTerm) {
+            fencedTerm = -1;
+        }
     }
 
     void add(ReadRequest read) {
@@ -204,6 +210,7 @@ final class PendingRequests {
             services.fail(request, new FlotillaException.Busy("a leadership transfer of " + key + " is in progress"));
         } else {
             transfer = request;
+            replica.recordTime(nowNs);
             raft.step(new LocalInput.Transfer(request.target()), nowNs);
         }
     }
@@ -236,15 +243,36 @@ final class PendingRequests {
     }
 
     private void appendOrForwardProposals(long nowNs) {
+        if (fencedTerm != 0 && !leadsIn(fencedTerm)) {
+            failFencedProposals();
+        }
         if (raft.role() == RoleKind.LEADER) {
             if (mayHaveSessionEntries && !hasSessions()) {
                 mayHaveSessionEntries = false;
                 withholdSessionEntries();
             }
-            batcher.append(raft, proposals, replica.groupUid(), nowNs, services.metrics());
+            GroupClock clock = replica.clock();
+            if (clock == null || !clock.isStarting()) {
+                batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services.metrics());
+            }
             return;
         }
         proposals.takeWaiting().forEach(proposal -> services.forward(proposal, replica));
+    }
+
+    private boolean leadsIn(long term) {
+        return raft.role() == RoleKind.LEADER && raft.term() == term;
+    }
+
+    /** Fails the waiting proposals that expect a leadership that this replica does not hold. */
+    private void failFencedProposals() {
+        List<FencedProposal> refused = new ArrayList<>(0);
+        proposals
+                .waiting()
+                .removeIf(each ->
+                        each instanceof FencedProposal fenced && !leadsIn(fenced.term()) && refused.add(fenced));
+        fencedTerm = raft.role() == RoleKind.LEADER ? raft.term() : 0;
+        refused.forEach(each -> services.fail(each, new FlotillaException.NotLeader(handle.leader(), each.term())));
     }
 
     private boolean hasSessions() {

@@ -11,6 +11,7 @@ import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
 
 /** Batches the proposals that wait for one group into blocks. One per step worker, used for each of its replicas in turn. */
 public final class ProposalBatcher {
@@ -24,12 +25,22 @@ public final class ProposalBatcher {
     private final ArrayList<Proposal> batched = new ArrayList<>();
 
     /** Appends as many waiting proposals as the leader accepts now. */
-    void append(RaftNode raft, PendingProposals pending, long groupUid, long nowNs, Measurements metrics) {
+    void append(
+            RaftNode raft,
+            PendingProposals pending,
+            long groupUid,
+            @Nullable GroupClock clock,
+            long nowNs,
+            Measurements metrics) {
+        GroupClock running = clock != null && clock.isRunning() ? clock : null;
+        int overhead = EntryBlock.ENTRY_HEADER_LENGTH + (running == null ? 0 : Long.BYTES);
         ArrayDeque<Proposal> waiting = pending.waiting();
         while (pending.isWorthAppending() && raft.canPropose() && raft.uncommittedBlocks() < MAX_UNCOMMITTED_BLOCKS) {
-            ProposalBatch batch = batchBlock(raft, waiting, nowNs);
-            EntryBlock block = EntryBlockBuilder.of(
-                    batch.proposal(0).kind(), payloads, batch.firstIndex(), batch.term(), groupUid);
+            ProposalBatch batch = batchBlock(raft, waiting, overhead, nowNs);
+            byte kind = batch.proposal(0).kind();
+            EntryBlock block = running != null
+                    ? running.nextBlock(kind, payloads)
+                    : EntryBlockBuilder.of(kind, payloads, batch.firstIndex(), batch.term(), groupUid);
             payloads.clear();
             pending.onAppended(batch);
             batch.setMeasuredNs(metrics.now());
@@ -41,7 +52,7 @@ public final class ProposalBatcher {
         }
     }
 
-    private ProposalBatch batchBlock(RaftNode raft, ArrayDeque<Proposal> waiting, long nowNs) {
+    private ProposalBatch batchBlock(RaftNode raft, ArrayDeque<Proposal> waiting, int entryOverhead, long nowNs) {
         long earliest = Long.MAX_VALUE;
         long bytes = 0;
         int length = EntryBlock.HEADER_LENGTH;
@@ -51,13 +62,12 @@ public final class ProposalBatcher {
             if (proposal == null
                     || (!batched.isEmpty() && proposal.kind() != batched.get(0).kind())
                     || (!batched.isEmpty()
-                            && length + proposal.payload().length + EntryBlock.ENTRY_HEADER_LENGTH
-                                    > Limits.MAX_BLOCK_BYTES)) {
+                            && length + proposal.payload().length + entryOverhead > Limits.MAX_BLOCK_BYTES)) {
                 break;
             }
             waiting.removeFirst();
             payloads.add(proposal.payload());
-            length += EntryBlock.ENTRY_HEADER_LENGTH + proposal.payload().length;
+            length += entryOverhead + proposal.payload().length;
             batched.add(proposal);
             bytes += proposal.takePermit();
             earliest = Math.min(earliest, proposal.deadlineNs());

@@ -17,6 +17,7 @@ import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
+import io.flotilla.rsm.TimerState;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ public final class Replica extends Scheduled {
     private final ReplicaServices services;
     private MemberHosts hosts;
     private final ApplyFeed feed;
+    private final @Nullable GroupClock clock;
     private final ProposalBatcher batcher;
     /** Created on demand and dropped when the replica sleeps, as is {@link #offers}. */
     private @Nullable PendingRequests requests;
@@ -74,6 +76,8 @@ public final class Replica extends Scheduled {
         this.batcher = batcher;
         this.lastReadId = firstReadId;
         this.feed = new ApplyFeed(this, raft, handle.machine(), services);
+        TimerState timers = handle.machine().timers();
+        this.clock = timers == null ? null : new GroupClock(this, timers, services);
         this.snapshots = new Snapshots(this, raft, feed, services);
         this.status = new StatusPublisher(this, raft, handle, services);
         publish();
@@ -227,16 +231,28 @@ public final class Replica extends Scheduled {
         requests().onApplied(task, nowNs);
         Throwable cause = task.failure();
         if (cause != null) {
+            String where = task.leaderEvent != null ? "in " + task.leaderEvent : "at or after index " + task.low;
             feed.onFailed(task);
-            fail("state machine failed at or after index " + task.low + ": " + cause, cause);
+            fail("state machine failed " + where + ": " + cause, cause);
+            stopLeadingIfDisabled();
             return;
         }
         int blocks = task.blocks.size();
         if (feed.onDone(task)) {
             raft.step(new LocalInput.Applied(feed.appliedIndex()), nowNs);
             snapshots.onApplied(blocks);
+            if (clock != null) {
+                clock.onApplied();
+            }
         }
         requests().serveReads();
+        stopLeadingIfDisabled();
+    }
+
+    private void stopLeadingIfDisabled() {
+        if (failure != null && !retired) { // a retired replica's state machine is told when it is closed
+            feed.stopLeading();
+        }
     }
 
     /** The log reader has read entries for {@code member}, or if that is 0, for the state machine. */
@@ -263,10 +279,34 @@ public final class Replica extends Scheduled {
         }
         // Committed entries are applied first, so that the next proposals of their callers leave in this iteration.
         drain();
+        if (clock != null && !clock.isRunning()) {
+            clock.tryStart(!requests().proposals().isEmpty(), nowNs);
+            drain();
+        }
         if (failure == null && requests().submit(nowNs)) {
             drain();
         }
         publish();
+        rescheduleClock();
+    }
+
+    private void rescheduleClock() {
+        if (clock != null) {
+            services.reschedule(clock);
+        }
+    }
+
+    /** Null unless the state machine uses group time. */
+    @Nullable
+    GroupClock clock() {
+        return clock;
+    }
+
+    /** Records the group time in the log if a deadline is pending. Call before a leadership transfer. */
+    public void recordTime(long nowNs) {
+        if (clock != null) {
+            clock.recordTime(nowNs);
+        }
     }
 
     private void drain() {
@@ -355,6 +395,7 @@ public final class Replica extends Scheduled {
             requests().onLeadershipLost(transferred);
         }
         lastRole = role;
+        feed.onLeadership();
         publish();
         publishStatus(iterationNs);
         services.onLeadership(this);
@@ -430,6 +471,8 @@ public final class Replica extends Scheduled {
         requests().failAll(reason, cause);
         handle.machine().stopSaving();
         snapshots.failAll(new FlotillaException.Unavailable(Outcome.UNKNOWN, key + " is disabled: " + reason, cause));
+        stopLeadingIfDisabled();
+        rescheduleClock();
         services.onLeadership(this);
     }
 
@@ -438,7 +481,7 @@ public final class Replica extends Scheduled {
         if (failure == null) {
             String active = handle.isWitness() ? "witness" : raft.role().describe();
             String role = installing ? "installing" : active;
-            String text = statusOverride;
+            String text = statusOverride == null && clock != null ? clock.problem() : statusOverride;
             handle.publishRole(role, text != null ? text : raft.status(nowNs));
             handle.publishMatched(raft.matched());
         }
@@ -488,6 +531,7 @@ public final class Replica extends Scheduled {
     public boolean isIdle() {
         return failure == null
                 && !installing
+                && (clock == null || !clock.isBlocked())
                 && callers().isEmpty()
                 && feed.isIdle(raft.lastIndex())
                 && snapshots.isIdle(iterationNs)
@@ -535,5 +579,6 @@ public final class Replica extends Scheduled {
     /** Makes sure that the replica is never processed again, so that it gives its state machine no more work. */
     public void retire() {
         retired = true;
+        rescheduleClock();
     }
 }

@@ -125,6 +125,9 @@ public interface ReplicaServices {
     /** The id of this host. */
     String hostId();
 
+    /** The time of the next timer entry may have changed. */
+    void reschedule(GroupClock clock);
+
     /** Reads the real monotonic clock. */
     long clockNs();
 

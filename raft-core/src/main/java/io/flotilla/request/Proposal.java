@@ -5,7 +5,7 @@ import io.flotilla.Routing;
 import io.flotilla.model.EntryKind;
 
 /** A command for a group's log. It is the only object that the leader's host allocates for each proposal. */
-public final class Proposal extends RoutedRequest<ProposalResult> {
+public sealed class Proposal extends RoutedRequest<ProposalResult> permits FencedProposal {
     private final byte[] payload;
     private final byte kind;
     private final long admittedNs;

@@ -44,6 +44,9 @@ final class BlockCommands implements CommandBatch, Command {
     /** Bytes before the command in each entry of the current block. */
     private int headerLength;
 
+    /** The group time of the current command; -1 if the state machine does not use group time. */
+    private long timeMs = -1;
+
     private long[] values = NO_RESULTS;
     private byte @Nullable [] @Nullable [] data;
     private ReplicaMachine.@Nullable Results results;
@@ -79,7 +82,7 @@ final class BlockCommands implements CommandBatch, Command {
         data = null;
         for (int i = 0; i < source.size(); i++) {
             EntryBlock block = source.get(i);
-            if (filter != null && block.kind() == EntryKind.SESSION) {
+            if (filter != null && EntryKind.isSession(block.kind())) {
                 for (long index = Math.max(block.firstIndex(), from);
                         index <= Math.min(block.lastIndex(), to - 1);
                         index++) {
@@ -100,6 +103,11 @@ final class BlockCommands implements CommandBatch, Command {
             Arrays.fill(values, 0, (int) (to - from), 0);
         }
         return count;
+    }
+
+    /** Makes the commands report group time. A command without a timestamp has the time of the one before it. */
+    void startTimeAt(long lastTimeMs) {
+        timeMs = lastTimeMs;
     }
 
     /** Drops the references to the blocks. */
@@ -146,6 +154,9 @@ final class BlockCommands implements CommandBatch, Command {
                     return false;
                 }
                 if (index >= low && (headerLength == 0 || (sessions != null && sessions.runs(index)))) {
+                    if (timeMs >= 0) {
+                        timeMs = Math.max(timeMs, cursor.timestampMs());
+                    }
                     return true;
                 }
             }
@@ -156,7 +167,7 @@ final class BlockCommands implements CommandBatch, Command {
             inBlock = holdsCommands(block);
             if (inBlock) {
                 cursor.wrap(block);
-                headerLength = block.kind() == EntryKind.SESSION ? SessionEntry.HEADER_LENGTH : 0;
+                headerLength = EntryKind.isSession(block.kind()) ? SessionEntry.HEADER_LENGTH : 0;
             }
         }
     }
@@ -212,6 +223,16 @@ final class BlockCommands implements CommandBatch, Command {
     }
 
     @Override
+    public long term() {
+        return blocks.get(nextBlock - 1).term();
+    }
+
+    @Override
+    public long timeMs() {
+        return Math.max(0, timeMs);
+    }
+
+    @Override
     public DirectBuffer buffer() {
         return cursor.buffer();
     }
@@ -223,7 +244,7 @@ final class BlockCommands implements CommandBatch, Command {
 
     @Override
     public int length() {
-        return cursor.payloadLength() - headerLength;
+        return cursor.contentLength() - headerLength;
     }
 
     private static boolean holdsCommands(EntryBlock block) {
@@ -232,6 +253,6 @@ final class BlockCommands implements CommandBatch, Command {
             throw new IllegalStateException(block + " holds entries of kind " + kind
                     + ", which this release does not support; upgrade to the leader's release");
         }
-        return kind == EntryKind.COMMAND || kind == EntryKind.SESSION;
+        return EntryKind.isCommand(kind) || EntryKind.isSession(kind) || kind == EntryKind.TIMER;
     }
 }

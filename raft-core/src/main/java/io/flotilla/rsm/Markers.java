@@ -46,10 +46,10 @@ public final class Markers {
         EntryCursor cursor = new EntryCursor();
         for (EntryBlock block : blocks) {
             cursor.wrap(block);
-            while (block.kind() == EntryKind.SESSION && cursor.next() && cursor.index() < high) {
+            while (EntryKind.isSession(block.kind()) && cursor.next() && cursor.index() < high) {
                 int at = cursor.payloadOffset();
                 boolean marker = cursor.index() >= low
-                        && SessionEntry.operation(block.bytes(), at, cursor.payloadLength()) == SessionEntry.CLOSE;
+                        && SessionEntry.operation(block.bytes(), at, cursor.contentLength()) == SessionEntry.CLOSE;
                 Action action = marker ? byToken.remove(SessionEntry.token(block.bytes(), at)) : null;
                 if (action != null) {
                     found.put(cursor.index(), action);

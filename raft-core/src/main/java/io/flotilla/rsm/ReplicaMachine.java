@@ -7,9 +7,11 @@ import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.MemoryBudget;
+import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
+import io.flotilla.statemachine.TimedStateMachine;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.io.OutputStream;
 import java.util.List;
@@ -55,6 +57,7 @@ public final class ReplicaMachine {
 
     private final CompletableFuture<@Nullable Void> released = new CompletableFuture<>();
     private final StateMachineKind kind;
+    private final @Nullable TimerState timers;
     private final int maxSessions;
     private final MemoryBudget resultMemory;
     /** The command view that is reused for each batch; null until it is needed, and while the replica sleeps. */
@@ -103,12 +106,41 @@ public final class ReplicaMachine {
         this.maxSessions = maxSessions;
         this.machine = machine;
         this.kind = machine.kind();
+        this.timers = machine.timed() == null ? null : new TimerState();
         this.appliedIndex = appliedIndex;
         this.commandIndex = commandIndex;
     }
 
     public StateMachineKind kind() {
         return kind;
+    }
+
+    /** The time and the next deadline of the state machine; null if it does not use group time. */
+    public @Nullable TimerState timers() {
+        return timers;
+    }
+
+    public boolean isLeaderAware() {
+        return machine.leaderAware() != null;
+    }
+
+    /** Calls {@code onLeaderStart} or {@code onLeaderStop}, unless the state machine is closed. Threading as for {@link #apply}. */
+    public void notifyLeadership(long term, boolean started) throws Exception {
+        LeaderAware callbacks = machine.leaderAware();
+        if (callbacks == null) {
+            return;
+        }
+        busy = true;
+        try {
+            if (started) {
+                callbacks.onLeaderStart(term);
+            } else {
+                callbacks.onLeaderStop(term);
+            }
+        } finally {
+            busy = false;
+            onReturn();
+        }
     }
 
     /** Whether an update, a sync or a snapshot is in progress, so that closing would have to wait. Any thread. */
@@ -230,25 +262,47 @@ public final class ReplicaMachine {
         BlockCommands commands = reused == null ? new BlockCommands() : reused;
         reused = commands;
         try {
-            applyRange(commands, blocks, low, high, results);
+            // Timers go to another method than commands, so each block of timers is a batch of its own.
+            int first = 0;
+            for (int i = 1; i < blocks.size() && blocks.get(i).firstIndex() < high; i++) {
+                if (isTimer(blocks.get(i - 1)) || isTimer(blocks.get(i))) {
+                    applyBatch(
+                            commands,
+                            blocks.subList(first, i),
+                            appliedIndex + 1,
+                            blocks.get(i).firstIndex(),
+                            results);
+                    first = i;
+                }
+            }
+            applyBatch(
+                    commands,
+                    first == 0 ? blocks : blocks.subList(first, blocks.size()),
+                    appliedIndex + 1,
+                    high,
+                    results);
         } finally {
             commands.release(); // also after a failure, because a quarantined replica keeps this object
         }
     }
 
-    private void applyRange(
+    private static boolean isTimer(EntryBlock block) {
+        return block.kind() == EntryKind.TIMER;
+    }
+
+    private void applyBatch(
             BlockCommands commands, List<EntryBlock> blocks, long low, long high, @Nullable Results results)
             throws Exception {
         SessionFilter filter = filterSessions(blocks, low, high);
-        if (commands.wrap(blocks, low, high, results, filter) > 0) {
+        if (commands.wrap(blocks, low, high, results, filter) > 0 || timers != null) {
             busy = true;
             try {
-                machine.update(commands);
+                execute(commands, isTimer(blocks.get(0)));
             } finally {
                 busy = false;
                 onReturn();
             }
-            commandIndex = commands.lastIndex();
+            commandIndex = Math.max(commandIndex, commands.lastIndex());
         }
         appliedIndex = high - 1;
         if (filter != null) {
@@ -260,9 +314,30 @@ public final class ReplicaMachine {
         }
     }
 
+    private void execute(BlockCommands commands, boolean areTimers) throws Exception {
+        TimedStateMachine timed = timers == null ? null : machine.timed();
+        if (timed == null || timers == null) {
+            if (areTimers && !isClosed()) {
+                throw new IllegalStateException(
+                        "the log has a timer entry, but this state machine does not implement TimedStateMachine; deploy the leader's version of it");
+            }
+            machine.update(commands);
+            return;
+        }
+        commands.startTimeAt(TimerState.storedTimeMs(timed));
+        if (areTimers) {
+            while (commands.next()) {
+                timed.onTimer(commands);
+            }
+        } else if (commands.count() > 0) {
+            machine.update(commands);
+        }
+        timers.update(timed, commands.timeMs());
+    }
+
     private @Nullable SessionFilter filterSessions(List<EntryBlock> blocks, long low, long high) {
         for (int i = 0; i < blocks.size(); i++) {
-            if (blocks.get(i).kind() == EntryKind.SESSION) {
+            if (EntryKind.isSession(blocks.get(i).kind())) {
                 SessionFilter filter = sessions;
                 if (filter == null) {
                     filter = new SessionFilter(decodeSessions(new byte[0]), resultMemory);

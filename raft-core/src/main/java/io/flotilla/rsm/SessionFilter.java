@@ -51,9 +51,9 @@ final class SessionFilter {
         for (int i = 0; i < blocks.size(); i++) {
             EntryBlock block = blocks.get(i);
             cursor.wrap(block);
-            while (block.kind() == EntryKind.SESSION && next()) {
+            while (EntryKind.isSession(block.kind()) && next()) {
                 verdicts[(int) (cursor.index() - low)] =
-                        table.apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.payloadLength());
+                        table.apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.contentLength());
             }
         }
         cursor.release();
@@ -82,7 +82,7 @@ final class SessionFilter {
 
     private void finishEntry(EntryBlock block, BlockCommands commands, ReplicaMachine.@Nullable Results results) {
         long index = cursor.index();
-        Verdict verdict = block.kind() == EntryKind.SESSION ? verdicts[(int) (index - low)] : null;
+        Verdict verdict = EntryKind.isSession(block.kind()) ? verdicts[(int) (index - low)] : null;
         if (verdict == Verdict.RUN && !commands.isDropped(index)) {
             cache.add(
                     sessionId(block),

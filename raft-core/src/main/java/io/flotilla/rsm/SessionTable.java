@@ -121,9 +121,9 @@ public final class SessionTable {
     public void replay(EntryBlock block, long low, long high) {
         EntryCursor cursor = new EntryCursor();
         cursor.wrap(block);
-        while (block.kind() == EntryKind.SESSION && cursor.next() && cursor.index() < high) {
+        while (EntryKind.isSession(block.kind()) && cursor.next() && cursor.index() < high) {
             if (cursor.index() >= low) {
-                apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.payloadLength());
+                apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.contentLength());
             }
         }
     }

@@ -227,6 +227,7 @@ public final class Drainer {
         }
         load.merge(bestHost, 1, Integer::sum);
         attempts.put(leader.key().groupId(), new Attempt(bestHost, timers.nowNs(), pauseNs));
+        groups.guarded(leader, Replica::recordTime);
         groups.input(leader, new LocalInput.Transfer(best));
         return true;
     }

@@ -3,6 +3,7 @@ package io.flotilla.engine.worker;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.engine.runtime.AgentHandle;
+import io.flotilla.model.EntryKind;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.Proposal;
@@ -67,7 +68,8 @@ public final class Inbox {
     /** Queues a request, which then always completes. Returns false, and queues nothing, if the queue is full. */
     public boolean offer(Request request) {
         int limit = loadLimit;
-        if ((limit != Integer.MAX_VALUE && isLoad(request) && requests.size() >= limit) || !requests.offer(request)) {
+        if ((limit != Integer.MAX_VALUE && isSheddable(request) && requests.size() >= limit)
+                || !requests.offer(request)) {
             return false;
         }
         worker.wake(); // a full fence: either the final drain sees the request, or this thread sees the end
@@ -85,11 +87,11 @@ public final class Inbox {
 
     /**
      * Whether overload may refuse the request. Administrative calls are exempt, because they may be needed to end the
-     * overload.
+     * overload. So are timer entries, which {@link GroupTimers} limits.
      */
-    private static boolean isLoad(Request request) {
+    private static boolean isSheddable(Request request) {
         Request local = request.future();
-        return local instanceof Proposal
+        return (local instanceof Proposal proposal && proposal.kind() != EntryKind.TIMER)
                 || local instanceof ReadRequest
                 || (local instanceof GroupCallRequest<?> call && call.call() instanceof GroupCall.Query);
     }

@@ -2,10 +2,12 @@ package io.flotilla.statemachine.managed;
 
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.ConcurrentStateMachine;
+import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.SnapshotFile;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.TimedStateMachine;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ManagedConcurrent<C> implements ManagedStateMachine {
     private final ConcurrentStateMachine<C> machine;
+    private final @Nullable OptionalCalls optional;
     /** Held by everything that changes or captures the state. */
     private final Object exclusive = new Object();
 
@@ -29,6 +32,7 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
 
     public ManagedConcurrent(ConcurrentStateMachine<C> machine) {
         this.machine = machine;
+        this.optional = OptionalCalls.of(machine, this::runExclusively);
     }
 
     @Override
@@ -53,6 +57,23 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
     public @Nullable Object lookup(Object query) throws Exception {
         requireOpen();
         return machine.lookup(query);
+    }
+
+    @Override
+    public @Nullable LeaderAware leaderAware() {
+        return machine instanceof LeaderAware ? optional : null;
+    }
+
+    @Override
+    public @Nullable TimedStateMachine timed() {
+        return machine instanceof TimedStateMachine ? optional : null;
+    }
+
+    private <E extends Exception> long runExclusively(OptionalCalls.Call<E> call) throws E {
+        synchronized (exclusive) {
+            requireOpen();
+            return call.run();
+        }
     }
 
     @Override
@@ -104,7 +125,7 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
     private void closeOnce() throws Exception {
         if (!closed) {
             closed = true;
-            machine.close();
+            OptionalCalls.close(optional, machine);
         }
     }
 

@@ -1,11 +1,13 @@
 package io.flotilla.statemachine.managed;
 
 import io.flotilla.statemachine.CommandBatch;
+import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.SnapshotFile;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachine;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.TimedStateMachine;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
@@ -18,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ManagedInMemory implements ManagedStateMachine {
     private final StateMachine machine;
+    private final @Nullable OptionalCalls optional;
     /** Read-locked by lookups and snapshots, and write-locked by calls that change the state. */
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
@@ -26,6 +29,7 @@ public final class ManagedInMemory implements ManagedStateMachine {
 
     public ManagedInMemory(StateMachine machine) {
         this.machine = machine;
+        this.optional = OptionalCalls.of(machine, this::runExclusively);
     }
 
     @Override
@@ -59,6 +63,26 @@ public final class ManagedInMemory implements ManagedStateMachine {
             return machine.lookup(query);
         } finally {
             lock.readLock().unlock();
+        }
+    }
+
+    @Override
+    public @Nullable LeaderAware leaderAware() {
+        return machine instanceof LeaderAware ? optional : null;
+    }
+
+    @Override
+    public @Nullable TimedStateMachine timed() {
+        return machine instanceof TimedStateMachine ? optional : null;
+    }
+
+    private <E extends Exception> long runExclusively(OptionalCalls.Call<E> call) throws E {
+        lock.writeLock().lock();
+        try {
+            requireOpen();
+            return call.run();
+        } finally {
+            lock.writeLock().unlock();
         }
     }
 
@@ -101,7 +125,7 @@ public final class ManagedInMemory implements ManagedStateMachine {
         try {
             if (!closed) {
                 closed = true;
-                machine.close();
+                OptionalCalls.close(optional, machine);
             }
         } finally {
             lock.writeLock().unlock();

@@ -1,10 +1,12 @@
 package io.flotilla.statemachine.managed;
 
 import io.flotilla.statemachine.CommandBatch;
+import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.SnapshotFile;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.TimedStateMachine;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
@@ -36,6 +38,19 @@ public interface ManagedStateMachine extends AutoCloseable {
     /** Whether {@link #lookup} of {@code query} might block now. Any thread; does not block. */
     default boolean lookupMayBlock(Object query) {
         return false;
+    }
+
+    /**
+     * The state machine's leader callbacks, with the locking of {@link #update}; null if it has none. {@link #close} ends a
+     * leadership that is still running.
+     */
+    default @Nullable LeaderAware leaderAware() {
+        return null;
+    }
+
+    /** The state machine's timers, with the locking of {@link #update}; null if it does not use group time. */
+    default @Nullable TimedStateMachine timed() {
+        return null;
     }
 
     /** Makes applied commands durable. Does nothing for an in-memory state machine. */

@@ -1,0 +1,256 @@
+package io.flotilla.replica;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryBlockBuilder;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.LocalInput;
+import io.flotilla.model.Membership;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.request.FencedProposal;
+import io.flotilla.rsm.TimerState;
+import io.flotilla.statemachine.TimedStateMachine;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The group time of a replica whose state machine is a {@link TimedStateMachine}. On the leader, it puts timestamps into
+ * entries and decides when a timer entry is due. Owned by the step worker.
+ *
+ * <p>A leader starts its clock once it has applied its whole log, and appends no command until then. For the rest of its
+ * term, the time is that of the last command applied before the start, plus the monotonic time since this replica applied it.
+ *
+ * <p>Safety. Time never goes back, because each term starts at the time of the last earlier command. It never runs fast,
+ * because a command is applied after it got its timestamp: the leader counts only time that has passed since then. By
+ * induction over the terms, two timestamps differ by at most the real time between them, apart from the rate error of the
+ * clocks and 1 ms of rounding. A restored replica counts from its start, which is later still. A command without a
+ * timestamp has the time of its predecessor, and the same argument holds.
+ */
+public final class GroupClock {
+    private static final long NS_PER_MS = 1_000_000;
+
+    /** The shortest interval between timer entries that only record the time, which limits what a restart loses. */
+    private static final long CHECKPOINT_MS = 60_000;
+    /** The longest such interval. It also keeps distant deadlines from overflowing. */
+    private static final long MAX_CHECKPOINT_MS = 30L * 24 * 3_600_000;
+    /** A leadership transfer first records the time if the last timestamp is older than this. */
+    private static final long TRANSFER_CHECKPOINT_MS = 1_000;
+
+    /** After this many timer entries in a row have not advanced a due deadline, further ones are paced. */
+    private static final int MAX_REPEATS = 1_000;
+    /** The pause between paced timer entries, and before a failed proposal of a timer entry is repeated. */
+    private static final long RETRY_MS = 100;
+
+    private static final long PROPOSAL_TIMEOUT_NS = 5_000 * NS_PER_MS;
+    private static final long FEATURE_CHECK_NS = 500 * NS_PER_MS;
+    private static final byte[] NO_PAYLOAD = {};
+
+    /** The time at which the worker's timer queue has this clock; {@code Long.MAX_VALUE} if it is not queued. */
+    public long queuedForNs = Long.MAX_VALUE;
+
+    private final Replica replica;
+    private final RaftNode raft;
+    private final TimerState state;
+    private final ReplicaServices services;
+
+    // The state machine's time, deadline and last command after its last task, and when that command was applied.
+    private long lastTimeMs;
+    private long deadlineMs = TimedStateMachine.NO_DEADLINE;
+    private long commandIndex;
+    private long appliedNs;
+
+    // The term in which the clock was last started. In that term, the group time was anchorMs at the monotonic time
+    // anchorNs.
+    private long term;
+    private long anchorMs;
+    private long anchorNs;
+
+    /** The index of this leader's timer entry that is not applied yet; 0 for none. */
+    private long timerIndex;
+    /** The group time of this leader's last timer entry. */
+    private long timerMs;
+    /** The last proposal of a timer entry, until it is appended; null if there is none. */
+    private @Nullable FencedProposal proposed;
+    /** When that proposal is checked again. */
+    private long retryNs;
+    /** The number of timer entries in a row that have not advanced a due deadline. */
+    private int repeats;
+
+    /** Why the group cannot use time yet; null if it can, or has not tried. */
+    private @Nullable String unsupported;
+
+    private long featureCheckNs;
+
+    GroupClock(Replica replica, TimerState state, ReplicaServices services) {
+        this.replica = replica;
+        this.raft = replica.raft();
+        this.state = state;
+        this.services = services;
+        this.commandIndex = replica.handle().machine().commandIndex();
+        this.appliedNs = services.clockNs();
+    }
+
+    public long groupId() {
+        return replica.key().groupId();
+    }
+
+    /** Whether this replica leads and gives its entries timestamps. */
+    boolean isRunning() {
+        return term == raft.term() && leads();
+    }
+
+    /** Whether proposals must wait, because this leader has yet to apply its log. */
+    boolean isStarting() {
+        return term != raft.term() && isEnabled();
+    }
+
+    /** Whether this leader has a deadline but no running clock, so that it must stay awake to start it. */
+    boolean isBlocked() {
+        return hasDeadline() && term != raft.term() && leads();
+    }
+
+    private boolean leads() {
+        return raft.role() == RoleKind.LEADER && replica.isActive();
+    }
+
+    private boolean isEnabled() {
+        return raft.membership().features().supports(GroupFeatures.TIME);
+    }
+
+    private boolean hasDeadline() {
+        return deadlineMs != TimedStateMachine.NO_DEADLINE;
+    }
+
+    /** Takes the next step towards starting a leader's clock. May append a membership entry. */
+    void tryStart(boolean hasProposals, long protocolNowNs) {
+        if (term == raft.term() || !leads()) {
+            return;
+        }
+        if (!isEnabled()) {
+            if (hasProposals || hasDeadline()) {
+                tryEnable(protocolNowNs);
+            }
+        } else if (replica.appliedIndex() == raft.lastIndex()) {
+            term = raft.term();
+            anchorMs = lastTimeMs;
+            anchorNs = appliedNs;
+            timerIndex = 0;
+            proposed = null;
+            repeats = 0;
+        }
+    }
+
+    /** Records in the membership that the group uses time, if all members support it. */
+    private void tryEnable(long protocolNowNs) {
+        if (unsupported != null && protocolNowNs - featureCheckNs < FEATURE_CHECK_NS) {
+            return;
+        }
+        featureCheckNs = protocolNowNs;
+        Membership membership = raft.membership();
+        FlotillaException refusal = FeatureChange.unsupported(groupId(), membership, GroupFeatures.TIME, services);
+        unsupported = refusal == null ? null : refusal.getMessage();
+        if (refusal == null && raft.canPropose()) {
+            long bits = FeatureChange.common(membership, services) | GroupFeatures.TIME;
+            raft.step(
+                    new LocalInput.SetFeatures(
+                            new GroupFeatures(bits, membership.features().leaseMs(), false)),
+                    protocolNowNs);
+        }
+    }
+
+    /** An apply task has applied entries. */
+    void onApplied() {
+        long lastCommand = replica.handle().machine().commandIndex();
+        if (lastCommand != commandIndex) {
+            commandIndex = lastCommand;
+            appliedNs = services.clockNs();
+        }
+        if (timerIndex != 0 && timerIndex <= replica.appliedIndex()) {
+            timerIndex = 0;
+            repeats = state.deadlineMs() <= timerMs ? Math.min(MAX_REPEATS, repeats + 1) : 0;
+        }
+        if (state.deadlineMs() > deadlineMs) {
+            repeats = 0;
+        }
+        lastTimeMs = state.lastTimeMs();
+        deadlineMs = state.deadlineMs();
+    }
+
+    private long nowMs() {
+        return anchorMs + (services.clockNs() - anchorNs) / NS_PER_MS;
+    }
+
+    /** Builds the leader's next block with the current time. The caller appends it. */
+    EntryBlock nextBlock(byte kind, List<byte[]> payloads) {
+        long nowMs = nowMs();
+        EntryBlock block =
+                EntryBlockBuilder.timed(kind, payloads, nowMs, raft.lastIndex() + 1, term, replica.groupUid());
+        if (kind == EntryKind.TIMER) {
+            timerIndex = block.lastIndex();
+            timerMs = nowMs;
+            proposed = null;
+        }
+        return block;
+    }
+
+    /** Appends a timer entry before a transfer, because a successor that has restarted would lose the time since the last timestamp. */
+    void recordTime(long protocolNowNs) {
+        if (needsTimer() && proposed == null && raft.canPropose() && nowMs() - lastTimeMs > TRANSFER_CHECKPOINT_MS) {
+            raft.step(new LocalInput.Propose(nextBlock(EntryKind.TIMER, List.of(NO_PAYLOAD))), protocolNowNs);
+        }
+    }
+
+    private boolean needsTimer() {
+        return isRunning() && hasDeadline() && timerIndex == 0;
+    }
+
+    /** When {@link #pollTimer} must be called, on the monotonic clock; {@code Long.MAX_VALUE} for never. */
+    public long nextDueNs() {
+        if (!needsTimer()) {
+            return Long.MAX_VALUE;
+        }
+        long remainingMs = deadlineMs - lastTimeMs;
+        long checkpointMs = Math.max(CHECKPOINT_MS, Math.min(MAX_CHECKPOINT_MS, remainingMs / 4));
+        // Timestamps are rounded down, so a timer waits 1 ms longer.
+        long dueMs = lastTimeMs + Math.max(0, Math.min(remainingMs + 1, checkpointMs));
+        if (repeats == MAX_REPEATS) {
+            dueMs = Math.max(dueMs, timerMs + RETRY_MS);
+        }
+        long dueNs = anchorNs + (dueMs - anchorMs) * NS_PER_MS;
+        return proposed == null ? dueNs : Math.max(dueNs, retryNs);
+    }
+
+    /** Returns the proposal of a timer entry, which the caller submits; null if none is due, or the last one is still queued. */
+    public @Nullable FencedProposal pollTimer(long nowNs) {
+        if (nextDueNs() > nowNs) {
+            return null;
+        }
+        retryNs = nowNs + RETRY_MS * NS_PER_MS;
+        if (proposed != null && !proposed.isDone()) {
+            return null;
+        }
+        proposed = new FencedProposal(
+                groupId(),
+                term,
+                EntryKind.TIMER,
+                NO_PAYLOAD,
+                PROPOSAL_TIMEOUT_NS,
+                services.metrics().now());
+        return proposed;
+    }
+
+    /** Describes why timers do not work as they should; null if they do. */
+    @Nullable
+    String problem() {
+        if (unsupported != null && isBlocked() && !isEnabled()) {
+            return "timers cannot fire: " + unsupported;
+        }
+        if (repeats < MAX_REPEATS || !isRunning()) {
+            return null;
+        }
+        return "the deadline " + deadlineMs + " ms is still due after " + MAX_REPEATS + " timer entries, which are now "
+                + RETRY_MS + " ms apart; onTimer must remove the deadlines that it has handled";
+    }
+}

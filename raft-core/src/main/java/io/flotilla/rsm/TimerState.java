@@ -1,0 +1,43 @@
+package io.flotilla.rsm;
+
+import io.flotilla.statemachine.TimedStateMachine;
+
+/**
+ * What a {@link TimedStateMachine} reported after its last batch. The applying thread writes it; the step worker reads it
+ * when the apply task has returned.
+ */
+public final class TimerState {
+    /** Leaves room to add elapsed time without an overflow. */
+    private static final long MAX_TIME_MS = Long.MAX_VALUE / 2;
+
+    private long lastTimeMs;
+    private long deadlineMs = TimedStateMachine.NO_DEADLINE;
+
+    TimerState() {}
+
+    /** The group time of the last applied command or timer. */
+    public long lastTimeMs() {
+        return lastTimeMs;
+    }
+
+    /** The earliest deadline in group time, which is not negative, or {@link TimedStateMachine#NO_DEADLINE}. */
+    public long deadlineMs() {
+        return deadlineMs;
+    }
+
+    /** @param appliedTimeMs the time of the batch's last command, in case the state machine has not stored it */
+    void update(TimedStateMachine machine, long appliedTimeMs) {
+        lastTimeMs = Math.max(lastTimeMs, appliedTimeMs);
+        deadlineMs = Math.max(0, machine.nextDeadlineMs());
+    }
+
+    /** Returns the last time that the state machine has stored, and throws if that is out of range. */
+    static long storedTimeMs(TimedStateMachine machine) {
+        long timeMs = machine.lastTimeMs();
+        if (timeMs < 0 || timeMs > MAX_TIME_MS) {
+            throw new IllegalStateException("lastTimeMs() returned " + timeMs
+                    + "; it must return the timeMs() of the last command or timer, or 0");
+        }
+        return timeMs;
+    }
+}
