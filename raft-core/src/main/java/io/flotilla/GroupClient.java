@@ -1,5 +1,6 @@
 package io.flotilla;
 
+import io.flotilla.client.ManagedSessions;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import java.time.Duration;
@@ -61,7 +62,7 @@ public final class GroupClient<C, Q, R> {
         return groupId;
     }
 
-    /** Proposes a command once; see {@link NodeHost#propose(long, byte[], Duration)}. */
+    /** Proposes a command without retries; see {@link NodeHost#propose(long, byte[], Duration)}. */
     public CompletableFuture<Applied<R>> propose(C command, Duration timeout) {
         return call(() -> host.propose(groupId, encode(codec.commands(), command), timeout), this::applied);
     }
@@ -69,6 +70,18 @@ public final class GroupClient<C, Q, R> {
     /** Proposes a command only if the local replica is the leader of {@code term}; see {@link NodeHost#proposeInTerm}. */
     public CompletableFuture<Applied<R>> proposeInTerm(long term, C command, Duration timeout) {
         return call(() -> host.proposeInTerm(groupId, term, encode(codec.commands(), command), timeout), this::applied);
+    }
+
+    /** Proposes a command with retries, in a session that the host manages; see {@link ManagedSessions#propose}. */
+    public CompletableFuture<Applied<R>> proposeExactlyOnce(C command, Duration timeout) {
+        return call(() -> host.sessions().propose(groupId, encode(codec.commands(), command), timeout), this::applied);
+    }
+
+    /** Prepares a command for {@link #submit}, in a session that the host manages; see {@link ManagedSessions#prepare}. */
+    public CompletableFuture<SessionCommand> prepareExactlyOnce(C command, Duration timeout) {
+        return call(
+                () -> host.sessions().prepare(groupId, encode(codec.commands(), command), timeout),
+                Function.identity());
     }
 
     /** Opens a session for the methods below; see {@link NodeHost#openSession}. The caller closes it. */

@@ -1,5 +1,6 @@
 package io.flotilla;
 
+import io.flotilla.client.ManagedSessions;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.GroupConfig;
@@ -32,8 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>{@link #open} and {@link #close} the host; {@link #drain} it before a restart
  *   <li>{@link #groups()}: start and stop replicas, change members, move leaders, take snapshots
- *   <li>{@link #propose(long, byte[], Duration) propose} a command, or {@link #openSession open a session} to apply it at
- *       most once
+ *   <li>{@link #propose(long, byte[], Duration) propose} a command, or use {@link #sessions()} to apply it exactly once
  *   <li>{@link #reads()}: linearizable, lease and stale reads
  *   <li>{@link #placement()}: place replicas and leaders automatically
  *   <li>{@link #health}, {@link #status} and {@link #info()}: observe the host
@@ -158,7 +158,7 @@ public final class NodeHost implements AutoCloseable {
      * deadline, and applied at most once. See {@link Session#propose(byte[], Duration)} for errors.
      */
     public CompletableFuture<ProposalResult> propose(SessionCommand command, Duration timeout) {
-        return host.calls.repeat(command, timeout);
+        return host.sessions.repeat(command, timeout);
     }
 
     /**
@@ -176,6 +176,11 @@ public final class NodeHost implements AutoCloseable {
      */
     public CompletableFuture<@Nullable Object> read(long groupId, Object query, Duration timeout) {
         return host.reads.linearizable(groupId, query, timeout);
+    }
+
+    /** Returns the calls for exactly-once proposals, whose sessions this host manages. */
+    public ManagedSessions sessions() {
+        return host.sessions;
     }
 
     /** Returns all kinds of read. */

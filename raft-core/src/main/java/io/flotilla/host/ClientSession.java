@@ -30,11 +30,10 @@ final class ClientSession implements Session {
     private final long groupId;
     private final long id;
     private final long token;
-    /**
-     * A ring with the state of each sequence number in {@code [lowest, next)}. Its monitor guards the ring,
-     * {@link #lowest} and {@link #next}.
-     */
-    private final byte[] states = new byte[Limits.SESSION_WINDOW];
+    /** Guards {@link #states}, {@link #lowest} and {@link #next}. */
+    private final Object lock = new Object();
+    /** A ring with the state of each sequence number in {@code [lowest, next)}. Its length is a power of two. It starts small, because a host may have a session in every group. */
+    private byte[] states = new byte[8];
 
     private long lowest = 1;
     private long next = 1;
@@ -56,7 +55,7 @@ final class ClientSession implements Session {
     public CompletableFuture<ProposalResult> propose(byte[] payload, Duration timeout) {
         long timeoutNs = Request.timeoutNs(timeout);
         try {
-            return send(newEntry(payload, IN_FLIGHT), false, timeoutNs);
+            return send(newProposal(payload), timeoutNs);
         } catch (FlotillaException e) {
             return requests.metrics().refused(HostMetrics.Operation.PROPOSAL, e);
         }
@@ -85,7 +84,7 @@ final class ClientSession implements Session {
                     command + " belongs to another session; repeat it with NodeHost.propose"));
         }
         setState(command.sequence(), IN_FLIGHT);
-        return send(entry, true, timeoutNs);
+        return send(proposalOf(entry, true), timeoutNs);
     }
 
     @Override
@@ -108,7 +107,7 @@ final class ClientSession implements Session {
                     "session " + id + " of group " + groupId + " is closed or was evicted; open a new one");
         }
         byte[] entry = SessionEntry.encode(SessionEntry.COMMAND, id, token, payload);
-        synchronized (states) {
+        synchronized (lock) {
             if (next - lowest == Limits.SESSION_WINDOW && states[slot(lowest)] == REPEATABLE) {
                 lowest++;
             }
@@ -119,17 +118,34 @@ final class ClientSession implements Session {
                 throw new FlotillaException.Busy("session " + id + " of group " + groupId
                         + " has reached its window of " + Limits.SESSION_WINDOW + " proposals; wait for the oldest");
             }
+            if (next - lowest == states.length) {
+                growRing();
+            }
             states[slot(next)] = state;
             SessionEntry.putSequence(entry, next++, lowest);
         }
         return entry;
     }
 
-    private CompletableFuture<ProposalResult> send(byte[] entry, boolean prepared, long timeoutNs) {
+    long id() {
+        return id;
+    }
+
+    /** Whether the session was closed here, or a proposal has found it expired. */
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Gives a copy of the payload its sequence number. The caller must start the proposal. Throws as {@link #prepare} does. */
+    SessionProposal newProposal(byte[] payload) {
+        return proposalOf(newEntry(payload, IN_FLIGHT), false);
+    }
+
+    private SessionProposal proposalOf(byte[] entry, boolean prepared) {
         long sequence = SessionEntry.sequence(entry, 0);
         // A prepared command may have been proposed before, here or elsewhere.
         RetriedRequest.Effect effect = prepared ? RetriedRequest.Effect.POSSIBLE : RetriedRequest.Effect.NONE_YET;
-        SessionProposal proposal = new SessionProposal(requests, groupId, entry, effect) {
+        return new SessionProposal(requests, groupId, entry, effect) {
             @Override
             void beforeAnswer(@Nullable Throwable failure) {
                 setState(sequence, prepared && failure != null ? REPEATABLE : DONE);
@@ -138,19 +154,29 @@ final class ClientSession implements Session {
                 }
             }
         };
+    }
+
+    private CompletableFuture<ProposalResult> send(SessionProposal proposal, long timeoutNs) {
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         return proposal.start(timeoutNs);
     }
 
     private void setState(long sequence, byte state) {
-        synchronized (states) {
+        synchronized (lock) {
             if (sequence >= lowest && sequence < next) {
                 states[slot(sequence)] = state;
             }
         }
     }
 
-    private static int slot(long sequence) {
-        return (int) (sequence % Limits.SESSION_WINDOW);
+    /** Doubles the ring. With a copy in each half, every sequence number finds its state at its new position. */
+    private void growRing() {
+        int length = states.length;
+        states = Arrays.copyOf(states, 2 * length);
+        System.arraycopy(states, 0, states, length, length);
+    }
+
+    private int slot(long sequence) {
+        return (int) (sequence & (states.length - 1));
     }
 }

@@ -3,10 +3,8 @@ package io.flotilla.host;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.LeaderInfo;
-import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.client.Session;
-import io.flotilla.client.SessionCommand;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
@@ -179,13 +177,6 @@ public final class GroupCalls {
                 nothing -> new SessionProposal(requests, groupId, entry, Effect.NONE_YET)
                         .start(deadlineNs - requests.nowNs())
                         .thenApply(opened -> new ClientSession(requests, groupId, opened.index(), token)));
-    }
-
-    public CompletableFuture<ProposalResult> repeat(SessionCommand command, Duration timeout) {
-        SessionProposal proposal =
-                new SessionProposal(requests, command.groupId(), ClientSession.entryOf(command), Effect.POSSIBLE);
-        requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
-        return proposal.start(Request.timeoutNs(timeout));
     }
 
     private <R extends @Nullable Object> CompletableFuture<R> callWithRetries(

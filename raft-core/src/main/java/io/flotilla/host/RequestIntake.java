@@ -18,6 +18,7 @@ import io.flotilla.request.DelayRequest;
 import io.flotilla.request.FencedProposal;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.Measurements;
+import io.flotilla.request.MemoryLimit;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.RoutedRequest;
@@ -115,6 +116,12 @@ public final class RequestIntake {
             return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
         }
         return request.acquirePermit(handle.limit()) ? null : handle.busy();
+    }
+
+    /** The memory limit that proposals to this group count against. */
+    MemoryLimit limitOf(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle == null ? engine.remoteLimit() : handle.limit();
     }
 
     private void enqueue(Request request) {

@@ -30,6 +30,7 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
     private final RequestIntake requests;
     final long groupId;
     private Effect effect;
+    private boolean mayHaveRunEarlier;
     private long deadlineNs;
     private long attemptNs = FIRST_ATTEMPT_NS;
 
@@ -52,7 +53,13 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
 
     abstract RoutedRequest<T> newAttempt(long timeoutNs, long nowNs);
 
+    /** Whether an attempt before the latest one may have been applied. */
+    final boolean mayHaveRunEarlier() {
+        return mayHaveRunEarlier;
+    }
+
     private void attempt(long nowNs) {
+        mayHaveRunEarlier = effect == Effect.POSSIBLE;
         RoutedRequest<T> attempt = newAttempt(Math.min(attemptNs, deadlineNs - nowNs), nowNs);
         attempt.observe(this);
         requests.offer(attempt);

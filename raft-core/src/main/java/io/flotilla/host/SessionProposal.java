@@ -2,8 +2,10 @@ package io.flotilla.host;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.EntryKind;
 import io.flotilla.request.Proposal;
+import java.util.Arrays;
 
 /** Proposes a session entry until it is applied. The group recognises a repeated entry. */
 class SessionProposal extends RetriedRequest<ProposalResult> {
@@ -17,5 +19,10 @@ class SessionProposal extends RetriedRequest<ProposalResult> {
     @Override
     final Proposal newAttempt(long timeoutNs, long nowNs) {
         return new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, nowNs);
+    }
+
+    /** Returns a copy of the user's command. */
+    final byte[] command() {
+        return Arrays.copyOfRange(entry, SessionEntry.HEADER_LENGTH, entry.length);
     }
 }

@@ -22,6 +22,7 @@ import io.flotilla.host.HostGroups;
 import io.flotilla.host.HostLog;
 import io.flotilla.host.HostMonitor;
 import io.flotilla.host.HostReads;
+import io.flotilla.host.HostSessions;
 import io.flotilla.host.HostStatus;
 import io.flotilla.host.InactiveMembers;
 import io.flotilla.host.LeaderBalancer;
@@ -66,6 +67,7 @@ public final class HostAssembly {
     public final ReplicaLifecycle lifecycle;
     public final RequestIntake requests;
     public final GroupCalls calls;
+    public final HostSessions sessions;
     public final HostGroups groups;
     public final HostReads reads;
     public final HostStatus status;
@@ -102,6 +104,7 @@ public final class HostAssembly {
             ReplicaJoins joins = new ReplicaJoins(engine, catalog, replicas, lifecycle, resolver);
             this.requests = new RequestIntake(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
+            this.sessions = new HostSessions(requests, calls);
             this.hostCalls = new HostCallRouter(engine, requests);
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
             this.groups = new HostGroups(

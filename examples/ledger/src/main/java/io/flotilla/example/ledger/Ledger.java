@@ -4,7 +4,6 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupClient;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaResolver;
-import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.LeaderBalancing;
@@ -23,7 +22,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * One host of the ledger. It serves every book, with or without a local replica, and keeps no list of books, routing
@@ -39,8 +37,6 @@ public final class Ledger implements AutoCloseable {
 
     private final String hostId;
     private final NodeHost host;
-    /** One session per book, shared by all callers. Groups evict the sessions that earlier processes left open. */
-    private final Map<Long, CompletableFuture<Session>> sessions = new ConcurrentHashMap<>();
 
     /** Accepts every replica that a leader adds to this host. */
     private static final class Resolver implements ReplicaResolver {
@@ -91,19 +87,12 @@ public final class Ledger implements AutoCloseable {
 
     /** Deletes a book permanently. A host that is down deletes its replica when it returns. */
     public CompletableFuture<?> destroy(long book) {
-        sessions.remove(book);
         return host.groups().destroy(book, TIMEOUT);
     }
 
     /** Returns a ticket for {@link #submit}, without moving money. The ticket stays valid if this host dies. */
     public CompletableFuture<SessionCommand> prepare(long book, Transfer transfer) {
-        CompletableFuture<Session> session =
-                sessions.computeIfAbsent(book, id -> client(id).openSession(TIMEOUT));
-        return session.thenApply(open -> client(book).prepare(open, transfer)).whenComplete((ticket, failure) -> {
-            if (failure != null) {
-                sessions.remove(book, session);
-            }
-        });
+        return client(book).prepareExactlyOnce(transfer, TIMEOUT);
     }
 
     /**
@@ -120,10 +109,6 @@ public final class Ledger implements AutoCloseable {
             }
             if (failure instanceof FlotillaException.ResultUnavailable) {
                 return Optional.empty();
-            }
-            if (failure instanceof FlotillaException.SessionExpired
-                    || failure instanceof FlotillaException.GroupDestroyed) {
-                sessions.remove(ticket.groupId());
             }
             throw new CompletionException(failure);
         });

@@ -76,7 +76,7 @@ public final class KeyWrites {
         }
         int share = Math.min(Limits.MAX_PAYLOAD_BYTES, MAX_RESULT_BYTES / Math.max(1, reading.size()));
         OpResult[] results = new OpResult[ops.size()];
-        return NodeCalls.all(writing.stream().map(writer::session).toList())
+        return NodeCalls.all(writing.stream().map(writer::requireSessions).toList())
                 .thenCompose(all -> NodeCalls.all(positions.entrySet().stream()
                         .map(part -> run(
                                         part.getKey(),

@@ -4,18 +4,17 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
-import io.flotilla.client.Session;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes commands through one session per group, so that they are retried across a leader change and applied once. A
+ * Proposes commands through the host's managed sessions, which retry them across a leader change and apply them once. A
  * group has sessions only when all its members run release 0.3 or later. That also guards {@link KvBatch}, which
  * earlier releases cannot apply. Thread safe.
  */
@@ -23,11 +22,10 @@ public final class SessionWriter {
     /** How long plain writes go without a session after a group has refused one. */
     private static final long REFUSAL_NS = 1_000_000_000L;
 
-    private record Opening(CompletableFuture<Session> session, long sinceNs) {}
-
     private final NodeHost host;
     private final Duration timeout;
-    private final Map<Long, Opening> sessions = new ConcurrentHashMap<>();
+    /** By group: when it last refused a session because a member runs an older release. */
+    private final Map<Long, Long> refusedNs = new ConcurrentHashMap<>();
 
     public SessionWriter(NodeHost host, Duration timeout) {
         this.host = host;
@@ -38,79 +36,48 @@ public final class SessionWriter {
     public CompletableFuture<ProposalResult> propose(long group, KvCommand command) {
         byte[] payload = command.encode();
         long startNs = System.nanoTime();
-        return session(group, startNs, REFUSAL_NS)
-                .thenCompose(session -> session.isPresent()
-                        ? propose(group, session.get(), payload, remaining(startNs))
-                        : host.propose(group, payload, remaining(startNs)));
+        Long refusal = refusedNs.get(group);
+        if (refusal != null && startNs - refusal < REFUSAL_NS) {
+            return host.propose(group, payload, timeout);
+        }
+        return requireSessions(group)
+                .thenCompose(open -> proposeInSession(group, payload, startNs))
+                .exceptionallyCompose(failure -> {
+                    if (!(Failure.unwrap(failure) instanceof FlotillaException.Unsupported)) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    refusedNs.put(group, System.nanoTime());
+                    return host.propose(group, payload, remaining(startNs));
+                });
     }
 
     /** Proposes a batch. Fails with {@link FlotillaException.Unsupported} while a member runs an older release. */
     public CompletableFuture<ProposalResult> proposeBatch(long group, KvBatch batch) {
         long startNs = System.nanoTime();
-        return session(group).thenCompose(session -> propose(group, session, batch.encode(), remaining(startNs)));
+        return requireSessions(group).thenCompose(open -> proposeInSession(group, batch.encode(), startNs));
     }
 
-    /** Returns the group's session. A failure has the outcome NOT_APPLIED, because no command was proposed. */
-    public CompletableFuture<Session> session(long group) {
-        return session(group, System.nanoTime(), 0)
-                .thenApply(session -> session.orElseThrow(
-                        () -> new FlotillaException.Unsupported("this request needs every node of group " + group
-                                + " to run release 0.3 or later; finish the upgrade")));
+    /** Completes once the group has a session. A failure has the outcome NOT_APPLIED, because no command was proposed. */
+    public CompletableFuture<@Nullable Void> requireSessions(long group) {
+        return host.sessions()
+                .open(group, timeout)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        failure instanceof FlotillaException.Unsupported
+                                ? new FlotillaException.Unsupported("this request needs every node of group " + group
+                                        + " to run release 0.3 or later; finish the upgrade")
+                                : new FlotillaException.Unavailable(
+                                        Outcome.NOT_APPLIED,
+                                        "group " + group + " is unavailable: " + failure.getMessage(),
+                                        failure)));
     }
 
-    /** Completes empty if a member runs an older release. */
-    private CompletableFuture<Optional<Session>> session(long group, long startNs, long refusalNs) {
-        Opening opening = opening(group, refusalNs, remaining(startNs));
-        return opening.session.thenApply(Optional::of).exceptionallyCompose(thrown -> {
-            Throwable cause = Failure.unwrap(thrown);
-            if (cause instanceof FlotillaException.Unsupported) {
-                return CompletableFuture.completedFuture(Optional.empty());
-            }
-            // A shared attempt has the deadline of the earlier request that started it, so this request retries.
-            return opening.sinceNs - startNs < 0
-                    ? session(group, startNs, 0)
-                    : CompletableFuture.failedFuture(new FlotillaException.Unavailable(
-                            Outcome.NOT_APPLIED, "group " + group + " is unavailable: " + cause.getMessage(), cause));
-        });
-    }
-
-    private Opening opening(long group, long retryAfterNs, Duration time) {
-        Opening known = sessions.get(group);
-        if (known != null
-                && (!known.session.isCompletedExceptionally() || System.nanoTime() - known.sinceNs < retryAfterNs)) {
-            return known;
-        }
-        Opening fresh = new Opening(new CompletableFuture<>(), System.nanoTime());
-        if (known == null ? sessions.putIfAbsent(group, fresh) != null : !sessions.replace(group, known, fresh)) {
-            return opening(group, Long.MAX_VALUE, time);
-        }
-        var unused = host.openSession(group, time).whenComplete((session, failure) -> {
-            if (failure == null) {
-                fresh.session.complete(session);
-            } else {
-                fresh.session.completeExceptionally(failure);
-            }
-        });
-        return fresh;
-    }
-
-    private CompletableFuture<ProposalResult> propose(long group, Session session, byte[] payload, Duration time) {
-        long startNs = System.nanoTime();
-        // UnknownGroup, without effect, can mean that the local replica was moved away just now.
-        return session.propose(payload, time)
+    private CompletableFuture<ProposalResult> proposeInSession(long group, byte[] payload, long startNs) {
+        // UnknownGroup has no effect, and can mean that the local replica was moved away just now.
+        return host.sessions()
+                .propose(group, payload, remaining(startNs))
                 .exceptionallyCompose(failure -> failure instanceof FlotillaException.UnknownGroup
-                        ? session.propose(payload, time.minusNanos(System.nanoTime() - startNs))
-                        : CompletableFuture.failedFuture(failure))
-                .whenComplete((result, failure) -> {
-                    if (failure != null && Failure.unwrap(failure) instanceof FlotillaException.SessionExpired) {
-                        sessions.computeIfPresent(
-                                group,
-                                (id, now) -> now.session.isCompletedExceptionally()
-                                                || session.equals(now.session.getNow(null))
-                                        ? null
-                                        : now);
-                    }
-                });
+                        ? host.sessions().propose(group, payload, remaining(startNs))
+                        : CompletableFuture.failedFuture(failure));
     }
 
     private Duration remaining(long startNs) {
