@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,10 @@ final class Fleet {
     final Set<String> failingToOpen = new TreeSet<>();
 
     boolean cleanupFails;
+
+    /** By host and group. Replace it before the first group is created. */
+    BiFunction<String, Long, StateMachineFactory> machines =
+            (host, group) -> disk(host, group).factory();
 
     Fleet(StateMachineKind kind) {
         this(kind, (host, config) -> {});
@@ -75,7 +80,7 @@ final class Fleet {
                 ? StateMachineFactory.inMemory((groupId, replicaId) -> {
                     throw new IOException("too many open files");
                 })
-                : disk(host, group).factory();
+                : machines.apply(host, group);
     }
 
     NodeHost host(int host) {
@@ -83,9 +88,7 @@ final class Fleet {
     }
 
     void start(int host) {
-        assertThat(stage.start("h" + host)
-                        .groups()
-                        .startAll(group -> disk("h" + host, group).factory()))
+        assertThat(stage.start("h" + host).groups().startAll(group -> machines.apply("h" + host, group)))
                 .isEmpty();
     }
 
@@ -118,10 +121,8 @@ final class Fleet {
         for (long id = 1; id <= voters; id++) {
             members.put(id, "h" + id);
         }
-        members.forEach((id, host) -> stage.host(host)
-                .startReplica(
-                        GroupConfig.founding(group, id, members),
-                        disk(host, group).factory()));
+        members.forEach((id, host) ->
+                stage.host(host).startReplica(GroupConfig.founding(group, id, members), machines.apply(host, group)));
         await(host(1).transferLeadership(group, 1, TIMEOUT));
         members.values().forEach(host -> await(stage.host(host).ready(group, TIMEOUT)));
         return this;

@@ -33,14 +33,14 @@ public final class Chain {
     record Content(long hash, long command, SessionModel.@Nullable Step step) {
         static Content of(EntryBlock block, EntryCursor entry) {
             byte kind = entry.kind();
-            long payload = kind == EntryKind.COMMAND || kind == EntryKind.SESSION
-                    ? hashOf(entry.buffer(), entry.payloadOffset(), entry.payloadLength())
+            long payload = EntryKind.isCommand(kind) || EntryKind.isSession(kind)
+                    ? hashOf(entry.buffer(), entry.payloadOffset(), entry.contentLength())
                     : 0;
-            return kind == EntryKind.SESSION
+            return EntryKind.isSession(kind)
                     ? new Content(
                             mix(payload, kind),
                             0,
-                            SessionModel.Step.decode(block.bytes(), entry.payloadOffset(), entry.payloadLength()))
+                            SessionModel.Step.decode(block.bytes(), entry.payloadOffset(), entry.contentLength()))
                     : new Content(mix(payload, kind), payload, null);
         }
     }

@@ -62,6 +62,9 @@ public enum Invariant {
     /** Thesis §6.4.1. */
     LEASE("a lease ends before another leader is elected"),
     WITNESS("a witness never stores payloads or state, leads, or serves reads"),
+    GROUP_TIME("group time never goes back or runs fast, and every timer fires without a request"),
+    LEADER_TASKS(
+            "leader callbacks alternate at the right log positions, and a fenced command is applied only in its term"),
 
     // a fleet of hosts
     ELECTABLE("after any membership change, a full voter with a restored state machine can win an election"),

@@ -21,15 +21,15 @@ import java.nio.ByteOrder;
 import java.util.List;
 
 /** A state machine of any of the three kinds. It reports each command to the group's {@link History}. */
-final class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, OnDiskStateMachine<ChainState> {
-    private final Cluster cluster;
-    private final FleetHost host;
-    private final GroupModel group;
-    private final long process;
-    private ChainState state = ChainState.EMPTY;
+class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, OnDiskStateMachine<ChainState> {
+    final Cluster cluster;
+    final FleetHost host;
+    final GroupModel group;
+    final long process;
+    ChainState state = ChainState.EMPTY;
     private boolean closed;
 
-    private ChainMachine(Cluster cluster, FleetHost host, GroupModel group) throws IOException {
+    ChainMachine(Cluster cluster, FleetHost host, GroupModel group) throws IOException {
         host.application.beforeOpen();
         this.cluster = cluster;
         this.host = host;
@@ -38,7 +38,9 @@ final class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainSt
     }
 
     static StateMachineFactory factory(Cluster cluster, FleetHost host, GroupModel group) {
-        StateMachineFactory.Maker<ChainMachine> maker = (groupId, replicaId) -> new ChainMachine(cluster, host, group);
+        StateMachineFactory.Maker<ChainMachine> maker = (groupId, replicaId) -> cluster.settings.timers()
+                ? new TimedChainMachine(cluster, host, group)
+                : new ChainMachine(cluster, host, group);
         return switch (group.kind) {
             case IN_MEMORY -> StateMachineFactory.inMemory(maker);
             case CONCURRENT -> StateMachineFactory.concurrent(maker);
@@ -54,11 +56,16 @@ final class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainSt
 
     @Override
     public Result update(Command command) {
-        requireOpen("update");
         long commandId = command.buffer().getLong(command.offset(), ByteOrder.BIG_ENDIAN);
-        state = state.next(commandId, command.index());
-        group.history.onApplied(host, commandId, state);
+        apply(commandId, command);
         return new Result(state.count(), ResultData.of(cluster.settings, commandId));
+    }
+
+    void apply(long commandId, Command command) {
+        requireOpen("update");
+        state = state.next(commandId, command.index(), command.timeMs());
+        group.history.onApplied(host, commandId, state);
+        group.leaderships.onApplied(commandId, command.term(), state);
     }
 
     @Override
@@ -139,7 +146,7 @@ final class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainSt
         closed = true;
     }
 
-    private void requireOpen(String call) {
+    void requireOpen(String call) {
         cluster.require(
                 !closed, Invariant.BOUNDED, () -> host + " runs " + call + " on a closed state machine of " + group);
     }

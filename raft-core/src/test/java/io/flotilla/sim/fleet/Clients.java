@@ -50,6 +50,10 @@ final class Clients {
         long dice = cluster.numbers.below(100);
         if (dice < 15 && usesSessions) {
             useSession(group, host, timeoutMs);
+        } else if (dice < 25 && usesSessions) {
+            useManagedSession(group, host, timeoutMs);
+        } else if (dice < 32 && !group.leaderships.recent().isEmpty()) {
+            writeInTerm(group, cluster.pick(group.leaderships.recent()), timeoutMs);
         } else if (dice < 55) {
             write(group, host, timeoutMs, succeeded -> {});
         } else {
@@ -90,7 +94,38 @@ final class Clients {
         return reason.contains("disk") || (lowered && reason.contains("request queue"));
     }
 
+    /** Writes as a leader's task would, also after that leadership has ended. */
+    private void writeInTerm(GroupModel group, Leaderships.Start start, long timeoutMs) {
+        long commandId = nextCommand++;
+        group.leaderships.onFenced(commandId, start.term());
+        calls.<ProposalResult>make(
+                start.machine().host,
+                "proposeInTerm",
+                timeoutMs,
+                (node, timeout) -> node.proposeInTerm(group.id, start.term(), command(commandId), timeout),
+                result -> {
+                    group.history.onAcknowledged(commandId, result);
+                    cluster.reach("fenced proposal applied");
+                },
+                failure -> group.history.onFailed(commandId, failure));
+    }
+
+    private void useManagedSession(GroupModel group, FleetHost host, long timeoutMs) {
+        long commandId = nextCommand++;
+        calls.<ProposalResult>make(
+                host,
+                "managed propose",
+                timeoutMs,
+                (node, timeout) -> node.sessions().propose(group.id, command(commandId), timeout),
+                result -> {
+                    group.history.onAcknowledged(commandId, result);
+                    cluster.reach("managed proposal applied");
+                },
+                failure -> group.history.onFailed(commandId, failure));
+    }
+
     private byte[] command(long commandId) {
+        cluster.proposedMs.put(commandId, cluster.nowMs());
         return ByteBuffer.allocate((int) cluster.numbers.pick(8, 8, 100))
                 .putLong(commandId)
                 .array();

@@ -13,7 +13,9 @@ import io.flotilla.sim.check.Invariant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -38,6 +40,9 @@ final class Cluster {
     final List<FleetHost> hosts = new ArrayList<>();
     /** Includes destroyed groups and the metadata group. */
     final SortedMap<Long, GroupModel> groups = new TreeMap<>();
+
+    /** By command id: when the command was first proposed. */
+    final Map<Long, Long> proposedMs = new HashMap<>();
 
     final List<String> trace = new ArrayList<>();
     /** How often the run reached each situation of interest. */

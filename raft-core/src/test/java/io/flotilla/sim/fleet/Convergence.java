@@ -54,12 +54,29 @@ final class Convergence {
             if (problem != null) {
                 return new Problem(Invariant.CONVERGES, group + ": " + problem);
             }
+            Problem timers = cluster.settings.timers() && !group.isMetadata() ? timerProblem(group, leader) : null;
+            if (timers != null) {
+                return timers;
+            }
         }
         if (!isRecoverable()) {
             return null;
         }
         String problem = cluster.settings.placement() ? placementProblem() : null;
         return problem != null ? new Problem(Invariant.CONVERGES, problem) : healthProblem();
+    }
+
+    private static @Nullable Problem timerProblem(GroupModel group, @Nullable GroupInfo leader) {
+        List<Long> expected =
+                leader == null ? List.of() : List.of(leader.leader().term());
+        if (!group.leaderships.running().equals(expected)) {
+            return new Problem(
+                    Invariant.LEADER_TASKS,
+                    group + " runs the tasks of terms " + group.leaderships.running() + ", not " + expected);
+        }
+        return leader != null && group.history.latest().deadlineMs() != ChainState.NO_DEADLINE
+                ? new Problem(Invariant.GROUP_TIME, group + " has not fired its timer: " + group.history.latest())
+                : null;
     }
 
     private @Nullable String replicaProblem(GroupModel group, GroupInfo leader) {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param electionSpread each replica's election timeout is 1 to this many times {@code electionMs}
  * @param olderPercent the chance that a process does not rely on pulses for awake groups, as in a rolling upgrade
  * @param largeResults whether some commands have results that reach the limits on result memory
+ * @param timers whether the state machines use group time, timers and leader tasks
  */
 record FleetSettings(
         Theme theme,
@@ -32,7 +33,8 @@ record FleetSettings(
         int electionSpread,
         long snapshotEntries,
         int olderPercent,
-        boolean largeResults) {
+        boolean largeResults,
+        boolean timers) {
 
     static FleetSettings draw(SeededNumbers numbers) {
         Theme theme = List.of(Theme.values()).get((int) numbers.below(Theme.values().length));
@@ -79,7 +81,8 @@ record FleetSettings(
                 (int) numbers.pick(1, 1, 3),
                 numbers.pick(5, 30, 1_000_000),
                 (int) numbers.pick(0, 0, 0, 40),
-                largeResults);
+                largeResults,
+                numbers.chance(40));
     }
 
     private static EngineConfig drawEngine(SeededNumbers numbers, int electionMs) {
@@ -121,7 +124,7 @@ record FleetSettings(
         return theme + ", " + shape.get(Setting.HOSTS) + " hosts, " + groups + " groups, placement " + placement
                 + ", balancer " + balancer + ", election timeout " + electionMs + " to " + longestElectionMs()
                 + " ms, snapshots after " + snapshotEntries + " entries, " + olderPercent
-                + " % older hosts, large results " + largeResults + ", " + limits
+                + " % older hosts, large results " + largeResults + ", timers " + timers + ", " + limits
                 + ", " + engine;
     }
 }

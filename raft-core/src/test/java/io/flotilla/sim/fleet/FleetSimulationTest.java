@@ -38,6 +38,7 @@ class FleetSimulationTest {
                 "destroy succeeded",
                 "disk filled",
                 "drain succeeded",
+                "fenced proposal applied",
                 "frames lost",
                 "group restored",
                 "host dropped",
@@ -45,6 +46,7 @@ class FleetSimulationTest {
                 "invitation declined",
                 "lease read",
                 "log memory full",
+                "managed proposal applied",
                 "open failed",
                 "outage",
                 "proposal during a restore",
@@ -57,7 +59,9 @@ class FleetSimulationTest {
                 "single fault STALLED_DISK",
                 "slow restore",
                 "snapshot imported",
-                "step worker hung"));
+                "step worker hung",
+                "time recorded",
+                "timer fired"));
         try (Quiet quiet = new Quiet()) {
             for (long seed = 1; seed <= 300 && !missing.isEmpty(); seed++) {
                 FleetSimulation simulation = new FleetSimulation(seed);

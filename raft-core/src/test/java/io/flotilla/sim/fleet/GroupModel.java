@@ -10,6 +10,7 @@ final class GroupModel {
     final StateMachineKind kind;
     final Creation creation;
     final History history;
+    final Leaderships leaderships;
     final Copies copies;
 
     boolean destroyRequested;
@@ -23,6 +24,7 @@ final class GroupModel {
         this.kind = kind;
         this.creation = new Creation(cluster, this, members);
         this.history = new History(cluster, id, initial);
+        this.leaderships = new Leaderships(cluster, id);
         this.copies = new Copies();
     }
 

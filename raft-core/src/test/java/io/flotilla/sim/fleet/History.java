@@ -26,10 +26,14 @@ final class History {
     /** The commands that failed with {@link Outcome#NOT_APPLIED}. */
     private final Set<Long> refused = new HashSet<>();
 
+    /** The most by which group time may be ahead of virtual time, given the commands so far. */
+    private long maxLeadMs;
+
     History(Cluster cluster, long groupId, ChainState initial) {
         this.cluster = cluster;
         this.groupId = groupId;
         states.add(initial);
+        maxLeadMs = initial.timeMs() - cluster.nowMs();
     }
 
     ChainState latest() {
@@ -45,13 +49,27 @@ final class History {
             cluster.require(
                     !refused.contains(commandId), Invariant.NO_PHANTOMS, () -> describe(commandId) + " was refused");
             cluster.require(
-                    state.equals(latest().next(commandId, state.index())),
+                    state.equals(latest().next(commandId, state.index(), state.timeMs())),
                     Invariant.STATE_MACHINE_SAFETY,
                     () -> host + " applies " + describe(commandId) + " to another state");
+            checkTime(commandId, state.timeMs());
             states.add(state);
             applied.put(commandId, state);
         }
         requireKnown(state, host + " reaches");
+    }
+
+    /** A command gets its time between its proposal and its first application. Both clocks are rounded to 1 ms. */
+    private void checkTime(long commandId, long timeMs) {
+        long maxMs = cluster.nowMs() + maxLeadMs + 2;
+        cluster.require(
+                timeMs >= latest().timeMs() && timeMs <= maxMs,
+                Invariant.GROUP_TIME,
+                () -> describe(commandId) + " has time " + timeMs + ", outside " + latest().timeMs() + ".." + maxMs);
+        Long proposedMs = cluster.proposedMs.get(commandId);
+        if (proposedMs != null) {
+            maxLeadMs = Math.min(maxLeadMs, timeMs - proposedMs);
+        }
     }
 
     void requireKnown(ChainState state, String what) {

@@ -65,7 +65,7 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
     }
 
     private StateMachineFactory around(StateMachineFactory real, LongConsumer onStart) {
-        StateMachineFactory.Maker<WatchedMachine> make = (g, r) -> {
+        StateMachineFactory.Maker<Object> make = (g, r) -> {
             replica = r;
             onStart.accept(r);
             if (real.kind() != StateMachineKind.ON_DISK) {
@@ -73,12 +73,12 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
             }
             machine = real.make(g, r);
             facts.onMachineMade(group, r);
-            return this;
+            return OptionalInterfaces.of(this, machine());
         };
         return switch (real.kind()) {
-            case IN_MEMORY -> StateMachineFactory.inMemory(make);
-            case CONCURRENT -> StateMachineFactory.concurrent(make);
-            case ON_DISK -> StateMachineFactory.onDisk(make);
+            case IN_MEMORY -> StateMachineFactory.inMemory((g, r) -> (StateMachine) make.make(g, r));
+            case CONCURRENT -> StateMachineFactory.concurrent((g, r) -> (ConcurrentStateMachine<?>) make.make(g, r));
+            case ON_DISK -> StateMachineFactory.onDisk((g, r) -> (OnDiskStateMachine<?>) make.make(g, r));
         };
     }
 
