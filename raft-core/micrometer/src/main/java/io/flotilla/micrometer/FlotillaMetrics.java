@@ -55,7 +55,7 @@ public final class FlotillaMetrics implements HostMetrics, AutoCloseable {
      * @param hostId the value of every meter's {@code host.id} tag, which separates hosts that share a registry
      * @throws FlotillaException.InvalidRequest if the registry already has these meters with that tag
      */
-    @SuppressWarnings("EnumOrdinal") // array indexes within one process
+    @SuppressWarnings("EnumOrdinal") // the ordinals only index arrays within this process
     public FlotillaMetrics(MeterRegistry registry, String hostId) {
         this.registry = Objects.requireNonNull(registry, "registry");
         this.hostId = Objects.requireNonNull(hostId, "hostId");
@@ -66,9 +66,9 @@ public final class FlotillaMetrics implements HostMetrics, AutoCloseable {
                     + "; close the previous FlotillaMetrics first");
         }
         for (Operation operation : Operation.values()) {
-            succeeded[operation.ordinal()] = requests(operation, "ok");
+            succeeded[operation.ordinal()] = requestCounter(operation, "ok");
             for (Outcome outcome : Outcome.values()) {
-                failed[operation.ordinal()][outcome.ordinal()] = requests(operation, label(outcome));
+                failed[operation.ordinal()][outcome.ordinal()] = requestCounter(operation, label(outcome));
             }
         }
         for (Class<?> type : FlotillaException.class.getPermittedSubclasses()) {
@@ -124,12 +124,15 @@ public final class FlotillaMetrics implements HostMetrics, AutoCloseable {
         return value.name().toLowerCase(Locale.ROOT);
     }
 
-    private LongAdder requests(Operation operation, String outcome) {
+    private LongAdder requestCounter(Operation operation, String outcome) {
         return counter(
                 REQUESTS, "Completed requests made on this host", "operation", label(operation), "outcome", outcome);
     }
 
-    /** Some registries read a clock in {@code Counter.increment}; a function counter costs the same in all of them. */
+    /**
+     * Uses a function counter, which is equally cheap in every registry. Some registries read a clock in
+     * {@code Counter.increment}.
+     */
     private LongAdder counter(String name, String description, String... labels) {
         LongAdder count = new LongAdder();
         meters.add(FunctionCounter.builder(name, count, LongAdder::doubleValue)
@@ -141,17 +144,17 @@ public final class FlotillaMetrics implements HostMetrics, AutoCloseable {
 
     private LongConsumer recorder(Sample sample) {
         return switch (sample) {
-            case QUEUE_NS -> latency("queue");
-            case FSYNC_NS -> latency("fsync");
-            case REPLICATION_NS -> latency("replication");
-            case APPLY_NS -> latency("apply");
-            case APPEND_ENTRIES -> batchSize("append");
-            case FSYNC_WRITES -> batchSize("fsync");
-            case APPLY_ENTRIES -> batchSize("apply");
+            case QUEUE_NS -> latencyRecorder("queue");
+            case FSYNC_NS -> latencyRecorder("fsync");
+            case REPLICATION_NS -> latencyRecorder("replication");
+            case APPLY_NS -> latencyRecorder("apply");
+            case APPEND_ENTRIES -> batchSizeRecorder("append");
+            case FSYNC_WRITES -> batchSizeRecorder("fsync");
+            case APPLY_ENTRIES -> batchSizeRecorder("apply");
         };
     }
 
-    private LongConsumer latency(String stage) {
+    private LongConsumer latencyRecorder(String stage) {
         Timer timer = Timer.builder("flotilla.latency")
                 .description("Time that a batch spent in a stage")
                 .tags(tags.and("stage", stage))
@@ -161,7 +164,7 @@ public final class FlotillaMetrics implements HostMetrics, AutoCloseable {
         return nanos -> timer.record(nanos, TimeUnit.NANOSECONDS);
     }
 
-    private LongConsumer batchSize(String stage) {
+    private LongConsumer batchSizeRecorder(String stage) {
         DistributionSummary summary = DistributionSummary.builder("flotilla.batch.size")
                 .description("Entries per append or apply, and replica writes per fsync")
                 .tags(tags.and("stage", stage))

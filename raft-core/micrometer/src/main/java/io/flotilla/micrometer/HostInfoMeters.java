@@ -81,27 +81,30 @@ final class HostInfoMeters {
             gauge(
                     "flotilla.replicas",
                     "Local replicas",
-                    count(group -> group.role().equals(label)),
+                    countGroups(group -> group.role().equals(label)),
                     "role",
                     label);
         }
         gauge(
                 "flotilla.replicas.leaderless",
                 "Local replicas that know no leader",
-                count(group -> !group.leader().isKnown() && isMember(group)));
+                countGroups(group -> !group.leader().isKnown() && isMember(group)));
         gauge(
                 "flotilla.peers.disconnected",
                 "Peers without an outbound connection",
                 info -> info.connections().values().stream()
                         .filter(peer -> !peer.connected())
                         .count());
-        lag("commit", group -> group.lastIndex() - group.commitIndex());
-        lag("apply", group -> group.commitIndex() - group.appliedIndex());
-        lag("replication", HostInfoMeters::replicationLag);
+        registerLagGauge("commit", group -> group.lastIndex() - group.commitIndex());
+        registerLagGauge("apply", group -> group.commitIndex() - group.appliedIndex());
+        registerLagGauge("replication", HostInfoMeters::replicationLag);
         return meters;
     }
 
-    /** Match indexes are up to a second old, so comparing them with the current last index would invent lag. */
+    /**
+     * Match indexes are up to a second old, so comparing them with the current last index would report lag that does
+     * not exist.
+     */
     private static long replicationLag(GroupInfo group) {
         Collection<Long> matched = group.matched().values();
         return matched.isEmpty() ? 0 : Collections.max(matched) - Collections.min(matched);
@@ -119,11 +122,11 @@ final class HostInfoMeters {
         return info -> info.underWay().getOrDefault(key, 0L);
     }
 
-    private static ToLongFunction<HostInfo> count(Predicate<GroupInfo> condition) {
+    private static ToLongFunction<HostInfo> countGroups(Predicate<GroupInfo> condition) {
         return info -> info.groups().stream().filter(condition).count();
     }
 
-    private void lag(String stage, ToLongFunction<GroupInfo> entries) {
+    private void registerLagGauge(String stage, ToLongFunction<GroupInfo> entries) {
         ToLongFunction<HostInfo> largest = info -> info.groups().stream()
                 .filter(HostInfoMeters::isMember)
                 .mapToLong(entries)
@@ -152,7 +155,7 @@ final class HostInfoMeters {
     private synchronized HostInfo info() {
         if (cached == null || nowNs() - cachedAtNs >= CACHE_NS) {
             cached = source.get();
-            cachedAtNs = nowNs(); // read afterwards, so that a slow call is not repeated for the next meter
+            cachedAtNs = nowNs(); // timed after the call, so a slow call is not repeated for the next meter
         }
         return cached;
     }
