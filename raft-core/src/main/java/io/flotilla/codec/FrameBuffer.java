@@ -10,7 +10,7 @@ import java.util.zip.CRC32C;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * A frame being built: an owned buffer, interleaved with references to foreign byte ranges.
+ * A frame being built: an owned buffer, interleaved with references to the callers' ("foreign") byte ranges.
  *
  * <pre>
  * own     | header and records | more records |   grows by a factor of 4, up to the frame limit
@@ -46,27 +46,27 @@ final class FrameBuffer {
         foreignBytes = 0;
     }
 
-    /** Bytes of the frame so far, header included. */
+    /** The current length of the frame in bytes, including the header. */
     int length() {
         return position + foreignBytes;
     }
 
-    /** Bytes that the frame can still take. */
+    /** The number of bytes that still fit in the frame. */
     int remaining() {
         return type.maxBytes() - length();
     }
 
-    /** Where the next own byte goes. */
+    /** The offset of the next write in the owned buffer. */
     int position() {
         return position;
     }
 
-    /** The own bytes; valid until the next {@link #reserve}. */
-    UnsafeBuffer own() {
+    /** The owned buffer, without the referenced ranges; valid until the next {@link #reserve}. */
+    UnsafeBuffer ownedBuffer() {
         return own;
     }
 
-    /** Reserves {@code size} own bytes and returns their offset. The caller must fill all of them. */
+    /** Reserves {@code size} bytes in the owned buffer, and returns their offset. The caller must fill all of them. */
     int reserve(int size) {
         int start = position;
         int needed = start + size;

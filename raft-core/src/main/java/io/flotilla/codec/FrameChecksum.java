@@ -32,12 +32,12 @@ public final class FrameChecksum {
             crc.update(direct);
             direct.limit(limit).position(position);
         } else {
-            copied(buffer, offset, length);
+            updateByCopying(buffer, offset, length);
         }
     }
 
-    /** For buffers that are a bare address. */
-    private void copied(DirectBuffer buffer, int offset, int length) {
+    /** Adds a range to the checksum by copying it, for buffers that wrap only a memory address. */
+    private void updateByCopying(DirectBuffer buffer, int offset, int length) {
         byte[] piece = new byte[Math.min(length, COPY_BYTES)];
         for (int done = 0; done < length; ) {
             int size = Math.min(piece.length, length - done);

@@ -9,9 +9,9 @@ import io.flotilla.spi.FrameParts;
 import java.util.List;
 
 /**
- * Builds one frame after another for one target host: {@link #begin}, {@code add} until it returns false, {@link #finish},
- * send. Blocks and payloads of at least {@link Limits#REFERENCE_BLOCK_BYTES} go in by reference, the rest is copied into a
- * buffer that the next {@code begin} overwrites. Reused; owned by one thread.
+ * Builds one frame after another for one target host: {@link #begin}, {@code add} until it returns false,
+ * {@link #finish}, send. Blocks and payloads of at least {@link Limits#REFERENCE_BLOCK_BYTES} are added by reference.
+ * Everything else is copied into a buffer that the next {@code begin} overwrites. Reused; owned by one thread.
  */
 public final class FrameWriter {
     private final FrameBuffer frame = new FrameBuffer();
@@ -46,12 +46,12 @@ public final class FrameWriter {
         return frame.length() == FrameCodec.HEADER_LENGTH;
     }
 
-    /** Bytes of the frame so far, header included. */
+    /** The current length of the frame in bytes, including the header. */
     public int length() {
         return frame.length();
     }
 
-    /** Bytes that the frame can still take. */
+    /** The number of bytes that still fit in the frame. */
     public int remaining() {
         return frame.remaining();
     }
@@ -59,7 +59,7 @@ public final class FrameWriter {
     /**
      * Adds a Raft message to a MESSAGES or CONTROL frame.
      *
-     * @return false if it does not fit and the frame is as before: finish, begin, add again
+     * @return false if the message does not fit. The frame is then unchanged: finish it and retry in a new frame
      * @throws IllegalArgumentException if it would not fit an empty frame either
      */
     public boolean add(Message message) {
@@ -78,8 +78,8 @@ public final class FrameWriter {
             runKind = kind.code();
             runStart = start;
         }
-        MessageLayout.put(frame.own(), start + header, kind, message);
-        RecordWalker.putHeader(frame.own(), runStart, frame.position() - runStart, runKind);
+        MessageLayout.put(frame.ownedBuffer(), start + header, kind, message);
+        RecordWalker.putHeader(frame.ownedBuffer(), runStart, frame.position() - runStart, runKind);
         return true;
     }
 
@@ -129,8 +129,8 @@ public final class FrameWriter {
         }
         runKind = 0;
         int start = frame.reserve(RecordWalker.HEADER_LENGTH + body);
-        RecordWalker.putHeader(frame.own(), start, (int) length, MessageKind.REPLICATE.code());
-        MessageLayout.put(frame.own(), start + RecordWalker.HEADER_LENGTH, MessageKind.REPLICATE, message);
+        RecordWalker.putHeader(frame.ownedBuffer(), start, (int) length, MessageKind.REPLICATE.code());
+        MessageLayout.put(frame.ownedBuffer(), start + RecordWalker.HEADER_LENGTH, MessageKind.REPLICATE, message);
         for (int i = 0; i < blocks.size(); i++) {
             EntryBlock block = blocks.get(i);
             frame.append(block.bytes(), block.offset(), block.length());

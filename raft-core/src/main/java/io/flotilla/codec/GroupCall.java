@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface GroupCall<R extends @Nullable Object> {
     /** A linearizable read. The result is the bytes that the state machine returned. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record Query(byte[] query, boolean lease) implements GroupCall<byte @Nullable []> {}
 
     /** Asks which replica is the leader. */
@@ -29,8 +29,8 @@ public sealed interface GroupCall<R extends @Nullable Object> {
     /** A leadership transfer to the voter on {@code hostId}, or if that is empty, to {@code replicaId}. */
     record Transfer(long replicaId, String hostId) implements GroupCall<@Nullable Void> {
         /**
-         * In place of the replica id, with a host: refuses the transfer unless the target is responsive. Older releases
-         * ignore it.
+         * A special {@code replicaId}, used with a {@code hostId}: the leader refuses the transfer unless the target is
+         * responsive. Older releases ignore this condition.
          */
         public static final long IF_RESPONSIVE = -1;
     }

@@ -52,7 +52,7 @@ public final class GroupCallCodec {
         int start = body.position();
         append(body, call);
         byte[] bytes = new byte[body.position() - start];
-        body.own().getBytes(start, bytes);
+        body.ownedBuffer().getBytes(start, bytes);
         return bytes;
     }
 

@@ -29,7 +29,7 @@ public final class GroupUid {
                 .putLong(groupId);
         MessageDigest sha256 = sha256();
         sha256.update(head.array());
-        return first(sha256.digest(MembershipCodec.encode(initial)));
+        return uidFromHash(sha256.digest(MembershipCodec.encode(initial)));
     }
 
     /**
@@ -44,10 +44,10 @@ public final class GroupUid {
                 .putLong(sourceUid)
                 .putLong(index)
                 .putLong(term);
-        return first(sha256().digest(parts.array()));
+        return uidFromHash(sha256().digest(parts.array()));
     }
 
-    private static long first(byte[] hash) {
+    private static long uidFromHash(byte[] hash) {
         long uid = ByteBuffer.wrap(hash).order(ByteOrder.LITTLE_ENDIAN).getLong();
         return uid == 0 ? 1 : uid;
     }

@@ -38,8 +38,8 @@ public record Handshake(
     public static final long MEMBERSHIP_CHANGES = 1;
 
     /**
-     * Feature: this store holds no initial members, and asks to be accepted even if its host is known with another
-     * store.
+     * Feature: the sender is joining a cluster, not bootstrapping one. It asks to be accepted even if the
+     * receiver knows it under another store incarnation.
      */
     public static final long JOINS = 2;
 
@@ -59,9 +59,12 @@ public record Handshake(
 
     /** Feature: serves {@link io.flotilla.HostCalls}. */
     public static final long HOST_CALLS = 128;
-    /** Feature: reads the flag by which an acknowledgement says that its sender is restoring a snapshot. */
+    /** Feature: understands the acknowledgement flag that means "the sender is restoring a snapshot". */
     public static final long RESTORING_ACKS = 4096;
-    /** Feature: awake groups rely on pulses in place of heartbeats ({@link HostMessage.Support}, {@link HostRequest.Echo}). */
+    /**
+     * Feature: groups that are not hibernating replace their heartbeats with pulses, which are host-level heartbeats
+     * ({@link HostMessage.Support}, {@link HostRequest.Echo}).
+     */
     public static final long SUPPORT = 8192;
     /** Feature: accepts forwarded session commands up to {@link io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES}. */
     public static final long LONG_SESSION_COMMANDS = 1L << 16;

@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class HandshakeCodec {
-    /** Longest text of a refusal in bytes of UTF-8; longer ones are cut. */
+    /** The maximum length of a refusal's text, in UTF-8 bytes. Longer texts are truncated. */
     public static final int MAX_TEXT_BYTES = 1024;
 
     private static final int RESERVED_BYTES = 3;
 
     private HandshakeCodec() {}
 
-    /** A whole HANDSHAKE frame. @throws IllegalArgumentException if a name is too long */
+    /** Encodes a whole HANDSHAKE frame. @throws IllegalArgumentException if a name is too long */
     public static byte[] encode(Handshake handshake) {
         FrameBuffer frame = new FrameBuffer();
         frame.begin(FrameType.HANDSHAKE);
@@ -58,13 +58,13 @@ public final class HandshakeCodec {
     /**
      * Reads a HANDSHAKE frame, checksum included.
      *
-     * @throws BadFrameException if it is not one
+     * @throws BadFrameException if the bytes are not a valid frame of this type
      */
     public static Handshake decode(DirectBuffer buffer, int offset, int length) throws BadFrameException {
-        PayloadReader body = open(buffer, offset, length, FrameType.HANDSHAKE);
+        PayloadReader body = checkedPayloadReader(buffer, offset, length, FrameType.HANDSHAKE);
         int minVersion = body.readShort();
         int maxVersion = body.readShort();
-        Lane lane = lane(body.readByte());
+        Lane lane = decodeLane(body.readByte());
         body.advance(RESERVED_BYTES);
         int maxFrameBytes = body.readInt();
         long features = body.readLong();
@@ -93,28 +93,28 @@ public final class HandshakeCodec {
                 seen);
     }
 
-    /** A whole HANDSHAKE_REFUSED frame. */
+    /** Encodes a whole HANDSHAKE_REFUSED frame. */
     public static byte[] encodeRefusal(Reason reason, String text) {
         FrameBuffer frame = new FrameBuffer();
         frame.begin(FrameType.HANDSHAKE_REFUSED);
         frame.appendInt(reason.code());
-        frame.appendString(Text.cut(text, MAX_TEXT_BYTES), MAX_TEXT_BYTES);
+        frame.appendString(Text.truncate(text, MAX_TEXT_BYTES), MAX_TEXT_BYTES);
         return frame.toArray();
     }
 
     /**
      * Reads a HANDSHAKE_REFUSED frame, checksum included.
      *
-     * @throws BadFrameException if it is not one
+     * @throws BadFrameException if the bytes are not a valid frame of this type
      */
     public static HandshakeRefusal decodeRefusal(DirectBuffer buffer, int offset, int length) throws BadFrameException {
-        PayloadReader body = open(buffer, offset, length, FrameType.HANDSHAKE_REFUSED);
+        PayloadReader body = checkedPayloadReader(buffer, offset, length, FrameType.HANDSHAKE_REFUSED);
         int code = body.readByte();
         body.advance(RESERVED_BYTES);
         return new HandshakeRefusal(reason(code), Text.printable(body.readString(MAX_TEXT_BYTES)));
     }
 
-    private static PayloadReader open(DirectBuffer buffer, int offset, int length, FrameType expected)
+    private static PayloadReader checkedPayloadReader(DirectBuffer buffer, int offset, int length, FrameType expected)
             throws BadFrameException {
         PayloadReader body = new PayloadReader();
         body.wrap(buffer, offset, length);
@@ -127,7 +127,7 @@ public final class HandshakeCodec {
         return body;
     }
 
-    private static Lane lane(int code) throws BadFrameException {
+    private static Lane decodeLane(int code) throws BadFrameException {
         for (Lane lane : Lane.values()) {
             if (lane.code() == code) {
                 return lane;

@@ -156,7 +156,7 @@ public final class HostCodec {
     public static boolean isLiveness(DirectBuffer frame, int offset, int length) {
         return length == FrameCodec.HEADER_LENGTH + RecordWalker.HEADER_LENGTH + Long.BYTES
                 && FrameCodec.type(frame, offset) == FrameType.HOST
-                && RecordWalker.begins(
+                && RecordWalker.hasRecordAt(
                         frame, offset + FrameCodec.HEADER_LENGTH, length - FrameCodec.HEADER_LENGTH, LIVENESS);
     }
 
@@ -167,7 +167,7 @@ public final class HostCodec {
         return body;
     }
 
-    /** Bytes of a record, header included. */
+    /** The length of the message's record in bytes, including the header. */
     static int length(HostMessage message) {
         if (message instanceof BootstrapConflict other) {
             return RecordWalker.HEADER_LENGTH
@@ -260,7 +260,7 @@ public final class HostCodec {
         } else {
             kind = appendMemberReport(frame, message);
         }
-        RecordWalker.putHeader(frame.own(), start, length(message), kind);
+        RecordWalker.putHeader(frame.ownedBuffer(), start, length(message), kind);
     }
 
     /** Appends the body of a message about the members of groups, and returns its kind. */

@@ -22,7 +22,7 @@ public sealed interface HostMessage {
      * The sender and the receiver have different groups with this id, because they were bootstrapped with different
      * members.
      *
-     * @param groupUid of the sender's group
+     * @param groupUid the uid of the sender's group
      * @param hasCommands whether the sender's group has applied commands
      * @param isAnswer whether this replies to the receiver's own report
      * @param membership of the sender's group
@@ -31,8 +31,8 @@ public sealed interface HostMessage {
             implements HostMessage {}
 
     /**
-     * A replica of the sender gets no messages from its group. A receiver that knows of its removal sends a removal
-     * notice.
+     * Asks whether a replica was removed, because it gets no messages from its group. If the receiver knows of the
+     * removal, it replies with a removal notice.
      */
     record RemovalQuery(long groupId, long groupUid, long replicaId) implements HostMessage {}
 
@@ -45,7 +45,7 @@ public sealed interface HostMessage {
     /**
      * The leader of a group, as known to the sender's replica.
      *
-     * @param groupUid of the group; 0 if the sender has no active replica
+     * @param groupUid the uid of the group; 0 if the sender has no active replica
      * @param leaderHost the leader's host id; empty if unknown
      */
     record LeaderLookupResponse(long groupId, long groupUid, String leaderHost) implements HostMessage {}
@@ -53,14 +53,18 @@ public sealed interface HostMessage {
     /** The entry that destroys this group is committed. */
     record Destroyed(long groupId, long groupUid) implements HostMessage {}
 
-    /** The sender wants no leaderships, or wants them again. A draining host repeats this about once a second. */
+    /**
+     * The sender has started or stopped draining. A draining host wants no leaderships, and repeats this message
+     * about once a second.
+     */
     record Draining(boolean draining) implements HostMessage {}
 
     /** The sender runs the leader balancer and leads this many groups. */
     record LeaderCount(int leaders) implements HostMessage {}
 
     /**
-     * A step worker of the sender is alive, and so are its replicas except for those that it has named in notices.
+     * A heartbeat for one step worker of the sender and all its replicas. A notice is a pulse that names a group, and
+     * excludes that group from the heartbeat.
      *
      * @param epoch starts at a random value in each process, and rises by one with each notice to the receiver
      * @param notice whether {@code groupId} names a group whose replica on the receiver must wake
@@ -69,12 +73,12 @@ public sealed interface HostMessage {
     record Pulse(int worker, long epoch, boolean notice, long groupId, int timeoutMs) implements HostMessage {}
 
     /**
-     * A step in the agreement of a leader and a member to rely on each other's pulses. It travels in the same frames as
-     * pulses, so it keeps its order with the notices that end the agreement.
+     * A message by which a leader and a member agree to replace their group's heartbeats with {@link Pulse pulses}. It
+     * travels in the same frames as pulses, so it keeps its order with the notices that end the agreement.
      *
      * @param replicaId the sender
      * @param worker the sender's step worker
-     * @param epoch of that worker's pulses; the step counts only if no notice is missing
+     * @param epoch the epoch of that worker's pulses; the step counts only if no notice is missing
      */
     record Support(Step step, long groupId, long groupUid, long replicaId, long term, int worker, long epoch)
             implements HostMessage {
@@ -95,7 +99,7 @@ public sealed interface HostMessage {
     record PeerFeatures(String hostId, long store, long opening, long features) implements HostMessage {}
 
     /**
-     * Asks whether the sender's store counts as an initial member of a group.
+     * Asks whether the sender, with its current store, is accepted as an initial member of a group.
      *
      * @param store the sender's store incarnation
      * @param started true if that replica waits to become active; false if the sender never had it
@@ -120,9 +124,12 @@ public sealed interface HostMessage {
         public enum Verdict {
             /** The sender is an initial member, and accepts the asking replica only with this store. */
             ACCEPTED,
-            /** The group counts another store as that replica, or has removed it. */
+            /** The group has recorded another store incarnation for the asking replica, or has removed the replica. */
             REJECTED,
-            /** The sender knew another store of the receiver, and has deleted its own replica, so it can never accept. */
+            /**
+             * The sender can never accept: it knew the receiver under another store incarnation, and has deleted its
+             * own replica.
+             */
             DELETED
         }
     }

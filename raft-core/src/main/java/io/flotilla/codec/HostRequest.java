@@ -7,7 +7,7 @@ import java.util.SortedMap;
 
 /** A request from one host to another. It gets exactly one {@link HostResponse}, unless its record says otherwise. */
 public sealed interface HostRequest {
-    /** Chosen by the asking host; unique in its process. */
+    /** The request id, chosen by the sender and unique within the sender's process. */
     long requestId();
 
     long groupId();
@@ -19,7 +19,7 @@ public sealed interface HostRequest {
     int timeoutMs();
 
     /** Forwards a proposal to the leader. {@code kind} is an {@link EntryKind}, and the payload is read only. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record Propose(long requestId, long groupId, long groupUid, int timeoutMs, byte[] payload, byte kind)
             implements HostRequest {
         public Propose(long requestId, long groupId, long groupUid, int timeoutMs, byte[] payload) {
@@ -32,9 +32,9 @@ public sealed interface HostRequest {
             implements HostRequest {}
 
     /** Calls a service of the receiving host; see {@link io.flotilla.HostCalls}. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record CallHost(long requestId, int timeoutMs, String service, byte[] request) implements HostRequest {
-        /** In place of a group id. It only selects the step worker that carries host calls. */
+        /** A placeholder group id. It only selects the step worker that handles host calls. */
         public static final long WORKER_KEY = Long.MAX_VALUE - 1;
 
         @Override
@@ -48,7 +48,10 @@ public sealed interface HostRequest {
         }
     }
 
-    /** A call that could not be decoded, perhaps one of a later release. It is refused, and never sent. */
+    /**
+     * A received call that could not be decoded, perhaps from a later release. The receiver rejects the call. This
+     * record is never sent.
+     */
     record Malformed(long requestId, long groupId, long groupUid, int timeoutMs, String problem)
             implements HostRequest {}
 
@@ -57,7 +60,7 @@ public sealed interface HostRequest {
             implements HostRequest {}
 
     /** A whole snapshot file without state, for a witness that is behind the leader's log. There is no response. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record WitnessSnapshot(
             long requestId,
             long groupId,
@@ -76,7 +79,7 @@ public sealed interface HostRequest {
      * Requests a chunk of the snapshot that replica {@code source} offered.
      *
      * @param index the last entry in the snapshot
-     * @param checksum of the file that was offered
+     * @param checksum the checksum of the file that was offered
      * @param offset of the first byte wanted. An offset equal to the file's length reports that the received file is
      *     damaged
      */
@@ -102,9 +105,9 @@ public sealed interface HostRequest {
      * Replica {@code source} on host {@code hostId} has a snapshot that can be fetched there. There is no response.
      *
      * @param index the last entry in the snapshot
-     * @param term of that entry
-     * @param length of the file in bytes
-     * @param checksum of the file
+     * @param term the term of that entry
+     * @param length the length of the file in bytes
+     * @param checksum the checksum of the file
      */
     record SnapshotHeld(
             long requestId,
@@ -147,7 +150,7 @@ public sealed interface HostRequest {
      * A step in the hibernation of a group. There is no response. {@code requestId} identifies the leader's offer.
      *
      * @param index the last index of the sender's log
-     * @param epoch of the {@link HostMessage.Pulse pulses} of the sender's step worker
+     * @param epoch the epoch of the {@link HostMessage.Pulse pulses} of the sender's step worker
      */
     record Sleep(long requestId, long groupId, long groupUid, Step step, long term, long index, long epoch)
             implements HostRequest {
@@ -165,8 +168,9 @@ public sealed interface HostRequest {
     }
 
     /**
-     * A marker that queues behind the sender's data. Its reply follows the answers to that data, so a message that is still
-     * unanswered then was lost. {@code requestId} is returned unchanged.
+     * Detects lost messages. An echo is queued behind the sender's data, and its reply behind the responses. If an
+     * earlier message is still unanswered when the reply arrives, that message was lost. {@code requestId} is returned
+     * unchanged.
      *
      * @param groupId selects the step worker on both hosts
      */

@@ -9,7 +9,7 @@ public sealed interface HostResponse {
     long requestId();
 
     /** The command was committed and applied; fields as in {@link io.flotilla.ProposalResult}. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record ProposeOk(long requestId, long index, long term, long value, byte @Nullable [] data)
             implements HostResponse {}
 
@@ -17,7 +17,7 @@ public sealed interface HostResponse {
     record TransferOk(long requestId) implements HostResponse {}
 
     /** A snapshot chunk of at least one byte. The next chunk starts where it ends. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record SnapshotChunkOk(long requestId, byte[] bytes) implements HostResponse {}
 
     /**

@@ -43,7 +43,7 @@ public final class MembershipCodec {
     /** The version of groups that use optional features. Release 0.2 cannot read it. */
     public static final int FEATURES_VERSION = 3;
 
-    /** The limit for both configurations of a joint membership together. */
+    /** The maximum number of replicas in a joint membership, counting both configurations. */
     private static final int MAX_REPLICAS = 2 * Limits.MAX_MEMBERS;
 
     private static final List<MemberRole> ROLES =
@@ -71,7 +71,7 @@ public final class MembershipCodec {
             putDetailed(body, membership);
         }
         byte[] bytes = new byte[body.position() - start];
-        body.own().getBytes(start, bytes);
+        body.ownedBuffer().getBytes(start, bytes);
         return bytes;
     }
 

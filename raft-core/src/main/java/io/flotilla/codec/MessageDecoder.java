@@ -61,14 +61,14 @@ public final class MessageDecoder {
             if (kind == null) {
                 unknownCount++;
             } else if (kind == MessageKind.REPLICATE) {
-                sink.onMessage(replicate(buffer, records.bodyOffset(), records.bodyLength()));
+                sink.onMessage(decodeReplicate(buffer, records.bodyOffset(), records.bodyLength()));
             } else {
-                run(buffer, kind, sink);
+                decodeMessageRun(buffer, kind, sink);
             }
         }
     }
 
-    private void run(DirectBuffer buffer, MessageKind kind, MessageSink sink) throws BadFrameException {
+    private void decodeMessageRun(DirectBuffer buffer, MessageKind kind, MessageSink sink) throws BadFrameException {
         int size = kind.length();
         int total = records.bodyLength();
         if (total == 0 || total % size != 0) {
@@ -77,40 +77,64 @@ public final class MessageDecoder {
         }
         int end = records.bodyOffset() + total;
         for (int at = records.bodyOffset(); at < end; at += size) {
-            sink.onMessage(single(buffer, at, kind));
+            sink.onMessage(decodeMessage(buffer, at, kind));
         }
     }
 
-    private static Message single(DirectBuffer b, int at, MessageKind kind) throws BadFrameException {
+    private static Message decodeMessage(DirectBuffer b, int at, MessageKind kind) throws BadFrameException {
         long group = b.getLong(at + MessageLayout.GROUP_ID, LE);
         long uid = b.getLong(at + MessageLayout.GROUP_UID, LE);
-        long from = id(b, at + MessageLayout.FROM);
-        long to = id(b, at + MessageLayout.TO);
-        long term = index(b, at + MessageLayout.TERM);
+        long from = readId(b, at + MessageLayout.FROM);
+        long to = readId(b, at + MessageLayout.TO);
+        long term = readIndexOrTerm(b, at + MessageLayout.TERM);
         int first = at + MessageLayout.FIRST;
         int second = at + MessageLayout.SECOND;
         int third = at + MessageLayout.THIRD;
         return switch (kind) {
-            case PRE_VOTE -> new PreVote(group, uid, from, to, term, index(b, first), index(b, second));
+            case PRE_VOTE ->
+                new PreVote(group, uid, from, to, term, readIndexOrTerm(b, first), readIndexOrTerm(b, second));
             case PRE_VOTE_RESPONSE -> new PreVoteResponse(group, uid, from, to, term, readBoolean(b, first));
             case REQUEST_VOTE ->
-                new RequestVote(group, uid, from, to, term, index(b, first), index(b, second), readBoolean(b, third));
+                new RequestVote(
+                        group,
+                        uid,
+                        from,
+                        to,
+                        term,
+                        readIndexOrTerm(b, first),
+                        readIndexOrTerm(b, second),
+                        readBoolean(b, third));
             case VOTE_RESPONSE -> new VoteResponse(group, uid, from, to, term, readBoolean(b, first));
             case REPLICATE_ACK -> {
                 long field = b.getLong(first, LE);
                 yield new ReplicateAck(
-                        group, uid, from, to, term, index(field & ~MessageLayout.RESTORING_BIT), field < 0);
+                        group,
+                        uid,
+                        from,
+                        to,
+                        term,
+                        checkedIndexOrTerm(field & ~MessageLayout.RESTORING_BIT),
+                        field < 0);
             }
             case REPLICATE_REJECT ->
-                new ReplicateReject(group, uid, from, to, term, index(b, first), index(b, second), index(b, third));
-            case HEARTBEAT -> new Heartbeat(group, uid, from, to, term, index(b, first), b.getLong(second, LE));
+                new ReplicateReject(
+                        group,
+                        uid,
+                        from,
+                        to,
+                        term,
+                        readIndexOrTerm(b, first),
+                        readIndexOrTerm(b, second),
+                        readIndexOrTerm(b, third));
+            case HEARTBEAT ->
+                new Heartbeat(group, uid, from, to, term, readIndexOrTerm(b, first), b.getLong(second, LE));
             case HEARTBEAT_RESPONSE -> new HeartbeatResponse(group, uid, from, to, term, b.getLong(first, LE));
             case READ_INDEX_REQUEST -> new ReadIndexRequest(group, uid, from, to, term, b.getLong(first, LE));
             case READ_INDEX_RESPONSE ->
-                new ReadIndexResponse(group, uid, from, to, term, b.getLong(first, LE), index(b, second));
+                new ReadIndexResponse(group, uid, from, to, term, b.getLong(first, LE), readIndexOrTerm(b, second));
             case TIMEOUT_NOW -> new TimeoutNow(group, uid, from, to, term);
-            case MATCHED_BY_ALL -> new MatchedByAll(group, uid, from, to, term, index(b, first));
-            case REMOVED -> new Removed(group, uid, from, to, term, index(b, first));
+            case MATCHED_BY_ALL -> new MatchedByAll(group, uid, from, to, term, readIndexOrTerm(b, first));
+            case REMOVED -> new Removed(group, uid, from, to, term, readIndexOrTerm(b, first));
             case SNAPSHOT_OFFER ->
                 new SnapshotOffer(
                         group,
@@ -118,44 +142,44 @@ public final class MessageDecoder {
                         from,
                         to,
                         term,
-                        index(b, first),
-                        index(b, second),
-                        index(b, third),
+                        readIndexOrTerm(b, first),
+                        readIndexOrTerm(b, second),
+                        readIndexOrTerm(b, third),
                         b.getLong(at + MessageLayout.FOURTH, LE));
             case INVITE -> new Invite(group, uid, from, to, term, b.getLong(first, LE));
             case REPLICATE -> throw new BadFrameException("Replicate (AppendEntries) messages cannot share a record");
         };
     }
 
-    private static Replicate replicate(DirectBuffer b, int at, int length) throws BadFrameException {
+    private static Replicate decodeReplicate(DirectBuffer b, int at, int length) throws BadFrameException {
         int head = MessageKind.REPLICATE.length();
         if (length < head) {
             throw new BadFrameException(
                     "a Replicate (AppendEntries) message must have at least " + head + " bytes, found " + length);
         }
         long uid = b.getLong(at + MessageLayout.GROUP_UID, LE);
-        long term = index(b, at + MessageLayout.TERM);
-        long previousIndex = index(b, at + MessageLayout.FIRST);
-        long previousTerm = index(b, at + MessageLayout.SECOND);
+        long term = readIndexOrTerm(b, at + MessageLayout.TERM);
+        long previousIndex = readIndexOrTerm(b, at + MessageLayout.FIRST);
+        long previousTerm = readIndexOrTerm(b, at + MessageLayout.SECOND);
         return new Replicate(
                 b.getLong(at + MessageLayout.GROUP_ID, LE),
                 uid,
-                id(b, at + MessageLayout.FROM),
-                id(b, at + MessageLayout.TO),
+                readId(b, at + MessageLayout.FROM),
+                readId(b, at + MessageLayout.TO),
                 term,
                 previousIndex,
                 previousTerm,
-                index(b, at + MessageLayout.THIRD),
-                blocks(b, at + head, at + length, uid, term, previousIndex, previousTerm));
+                readIndexOrTerm(b, at + MessageLayout.THIRD),
+                decodeBlocks(b, at + head, at + length, uid, term, previousIndex, previousTerm));
     }
 
-    private static List<EntryBlock> blocks(
+    private static List<EntryBlock> decodeBlocks(
             DirectBuffer b, int from, int end, long uid, long term, long previousIndex, long previousTerm)
             throws BadFrameException {
         if (from == end) {
             return List.of();
         }
-        EntryBlock block = block(b, from, end, uid);
+        EntryBlock block = decodeBlock(b, from, end, uid);
         checkFollows(block, previousIndex, previousTerm, term);
         int at = from + block.length();
         if (at == end) {
@@ -164,7 +188,7 @@ public final class MessageDecoder {
         List<EntryBlock> blocks = new ArrayList<>();
         blocks.add(block);
         while (at < end) {
-            EntryBlock next = block(b, at, end, uid);
+            EntryBlock next = decodeBlock(b, at, end, uid);
             checkFollows(next, block.lastIndex(), block.term(), term);
             blocks.add(next);
             at += next.length();
@@ -173,7 +197,7 @@ public final class MessageDecoder {
         return List.copyOf(blocks);
     }
 
-    private static EntryBlock block(DirectBuffer b, int at, int end, long groupUid) throws BadFrameException {
+    private static EntryBlock decodeBlock(DirectBuffer b, int at, int end, long groupUid) throws BadFrameException {
         int available = end - at;
         if (available < EntryBlock.HEADER_LENGTH) {
             throw new BadFrameException(
@@ -204,7 +228,7 @@ public final class MessageDecoder {
         }
     }
 
-    private static long id(DirectBuffer b, int at) throws BadFrameException {
+    private static long readId(DirectBuffer b, int at) throws BadFrameException {
         long id = b.getLong(at, LE);
         if (id < 1) {
             throw new BadFrameException("a replicaId must be at least 1, found " + id);
@@ -212,11 +236,11 @@ public final class MessageDecoder {
         return id;
     }
 
-    private static long index(DirectBuffer b, int at) throws BadFrameException {
-        return index(b.getLong(at, LE));
+    private static long readIndexOrTerm(DirectBuffer b, int at) throws BadFrameException {
+        return checkedIndexOrTerm(b.getLong(at, LE));
     }
 
-    private static long index(long value) throws BadFrameException {
+    private static long checkedIndexOrTerm(long value) throws BadFrameException {
         if (value < 0 || value > MAX_INDEX) {
             throw new BadFrameException(
                     "a term or index must be within 0..2^62, found " + Long.toUnsignedString(value));

@@ -56,7 +56,10 @@ final class MessageLayout {
     static final int SECOND = 48;
     static final int THIRD = 56;
     static final int FOURTH = 64;
-    /** In the match index of a ReplicateAck. Sent only to hosts with {@link Handshake#RESTORING_ACKS}. */
+    /**
+     * A flag in a ReplicateAck's match index: the sender is restoring a snapshot. Sent only to hosts with
+     * {@link Handshake#RESTORING_ACKS}.
+     */
     static final long RESTORING_BIT = Long.MIN_VALUE;
 
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
@@ -89,7 +92,7 @@ final class MessageLayout {
         switch (kind) {
             case REPLICATE -> {
                 Replicate m = (Replicate) message;
-                longs(target, at, m.previousIndex(), m.previousTerm());
+                putLongs(target, at, m.previousIndex(), m.previousTerm());
                 target.putLong(offset + THIRD, m.commit(), LE);
             }
             case REPLICATE_ACK -> {
@@ -98,27 +101,27 @@ final class MessageLayout {
             }
             case REPLICATE_REJECT -> {
                 ReplicateReject m = (ReplicateReject) message;
-                longs(target, at, m.rejectedIndex(), m.hintIndex());
+                putLongs(target, at, m.rejectedIndex(), m.hintIndex());
                 target.putLong(offset + THIRD, m.hintTerm(), LE);
             }
             case HEARTBEAT -> {
                 Heartbeat m = (Heartbeat) message;
-                longs(target, at, m.commit(), m.readSequence());
+                putLongs(target, at, m.commit(), m.readSequence());
             }
             case HEARTBEAT_RESPONSE -> target.putLong(at, ((HeartbeatResponse) message).readSequence(), LE);
             case READ_INDEX_REQUEST -> target.putLong(at, ((ReadIndexRequest) message).requestId(), LE);
             case READ_INDEX_RESPONSE -> {
                 ReadIndexResponse m = (ReadIndexResponse) message;
-                longs(target, at, m.requestId(), m.index());
+                putLongs(target, at, m.requestId(), m.index());
             }
             case PRE_VOTE -> {
                 PreVote m = (PreVote) message;
-                longs(target, at, m.lastIndex(), m.lastTerm());
+                putLongs(target, at, m.lastIndex(), m.lastTerm());
             }
             case PRE_VOTE_RESPONSE -> putBoolean(target, at, ((PreVoteResponse) message).granted());
             case REQUEST_VOTE -> {
                 RequestVote m = (RequestVote) message;
-                longs(target, at, m.lastIndex(), m.lastTerm());
+                putLongs(target, at, m.lastIndex(), m.lastTerm());
                 putBoolean(target, offset + THIRD, m.transfer());
             }
             case VOTE_RESPONSE -> putBoolean(target, at, ((VoteResponse) message).granted());
@@ -128,13 +131,13 @@ final class MessageLayout {
             case INVITE -> target.putLong(at, ((Invite) message).store(), LE);
             case SNAPSHOT_OFFER -> {
                 SnapshotOffer m = (SnapshotOffer) message;
-                longs(target, at, m.index(), m.indexTerm());
-                longs(target, offset + THIRD, m.length(), m.checksum());
+                putLongs(target, at, m.index(), m.indexTerm());
+                putLongs(target, offset + THIRD, m.length(), m.checksum());
             }
         }
     }
 
-    private static void longs(UnsafeBuffer target, int offset, long first, long second) {
+    private static void putLongs(UnsafeBuffer target, int offset, long first, long second) {
         target.putLong(offset, first, LE);
         target.putLong(offset + Long.BYTES, second, LE);
     }

@@ -61,7 +61,7 @@ final class PayloadReader {
         return value == 1;
     }
 
-    /** The next {@code length} bytes in a new array. */
+    /** Returns the next {@code length} bytes in a new array. */
     byte[] readBytes(int length) throws BadFrameException {
         if (length < 0) {
             throw new BadFrameException("a length must not be negative, found " + length);
@@ -72,7 +72,7 @@ final class PayloadReader {
         return bytes;
     }
 
-    /** A string of at most {@code maxBytes} bytes of correct UTF-8; may be empty. */
+    /** Reads a possibly empty string of at most {@code maxBytes} bytes of valid UTF-8. */
     String readString(int maxBytes) throws BadFrameException {
         int length = readShort();
         if (length > maxBytes) {
@@ -89,7 +89,7 @@ final class PayloadReader {
         }
     }
 
-    /** A name: text that is not empty and has no control characters, which would forge lines of a log. */
+    /** Reads a non-empty string. Rejects control characters, which could be used to forge log lines. */
     String readName(int maxBytes) throws BadFrameException {
         String name = readString(maxBytes);
         if (name.isEmpty() || name.chars().anyMatch(Character::isISOControl)) {

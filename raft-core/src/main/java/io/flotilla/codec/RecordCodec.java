@@ -74,14 +74,14 @@ public final class RecordCodec {
 
     private RecordCodec() {}
 
-    /** The bytes of a record. @throws IllegalArgumentException if a name is too long */
+    /** Encodes a record. @throws IllegalArgumentException if a name is too long */
     public static byte[] encode(StoredRecord value) {
         FrameBuffer body = new FrameBuffer();
         body.begin(FrameType.HOST);
         int start = body.reserve(HEADER_LENGTH);
         int type = put(body, value);
         byte[] bytes = new byte[body.position() - start];
-        body.own().getBytes(start, bytes);
+        body.ownedBuffer().getBytes(start, bytes);
         UnsafeBuffer target = new UnsafeBuffer(bytes);
         target.putByte(0, (byte) VERSION);
         target.putByte(TYPE_OFFSET, (byte) type);
@@ -150,12 +150,12 @@ public final class RecordCodec {
             body.appendByte(group.kindCode());
             byte[] founding = MembershipCodec.encode(group.initialMembership());
             int at = body.reserve(founding.length);
-            body.own().putBytes(at, founding);
+            body.ownedBuffer().putBytes(at, founding);
             return GROUP;
         } else if (value instanceof QuarantineRecord quarantine) {
             body.appendLong(quarantine.groupId());
             body.appendLong(quarantine.replicaId());
-            body.appendString(Text.cut(quarantine.reason(), Limits.MAX_REASON_BYTES), Limits.MAX_REASON_BYTES);
+            body.appendString(Text.truncate(quarantine.reason(), Limits.MAX_REASON_BYTES), Limits.MAX_REASON_BYTES);
             return QUARANTINE;
         } else if (value instanceof MembershipsRecord memberships) {
             putMemberships(body, memberships);
@@ -180,7 +180,7 @@ public final class RecordCodec {
             body.appendLong(sessions.index());
             body.appendLong(sessions.commandIndex());
             int at = body.reserve(sessions.table().length);
-            body.own().putBytes(at, sessions.table());
+            body.ownedBuffer().putBytes(at, sessions.table());
             return SESSIONS;
         } else if (value instanceof StoredRecord.SettingsRecord settings) {
             putSettings(body, settings.config());
@@ -224,7 +224,7 @@ public final class RecordCodec {
             body.appendLong(entry.term());
             body.appendInt(membership.length);
             int at = body.reserve(membership.length);
-            body.own().putBytes(at, membership);
+            body.ownedBuffer().putBytes(at, membership);
         }
     }
 
@@ -255,7 +255,7 @@ public final class RecordCodec {
         SnapshotRecord snapshot = new SnapshotRecord(
                 body.readLong(),
                 body.readLong(),
-                name(body),
+                readName(body),
                 body.readLong(),
                 body.readLong(),
                 body.readLong(),
@@ -288,17 +288,17 @@ public final class RecordCodec {
     private static StoredRecord read(int type, UnsafeBuffer buffer, PayloadReader body) throws BadFrameException {
         return switch (type) {
             case HOST -> {
-                HostRecord host = new HostRecord(body.readShort(), name(body), name(body), body.readLong());
+                HostRecord host = new HostRecord(body.readShort(), readName(body), readName(body), body.readLong());
                 body.requireEnd();
                 yield host;
             }
             case PIN -> {
-                PinRecord pin = new PinRecord(name(body), body.readLong());
+                PinRecord pin = new PinRecord(readName(body), body.readLong());
                 body.requireEnd();
                 yield pin;
             }
             case PINNED_BY -> {
-                PinnedByRecord pinned = new PinnedByRecord(name(body), body.readLong());
+                PinnedByRecord pinned = new PinnedByRecord(readName(body), body.readLong());
                 body.requireEnd();
                 yield pinned;
             }
@@ -311,7 +311,7 @@ public final class RecordCodec {
                 yield new GroupRecord(groupId, replicaId, groupUid, kind, founding);
             }
             case ADDRESS -> {
-                AddressRecord own = new AddressRecord(name(body));
+                AddressRecord own = new AddressRecord(readName(body));
                 body.requireEnd();
                 yield own;
             }
@@ -327,7 +327,7 @@ public final class RecordCodec {
                 yield removed;
             }
             case FEATURES -> {
-                StoredRecord peer = new StoredRecord.FeaturesRecord(name(body), body.readLong());
+                StoredRecord peer = new StoredRecord.FeaturesRecord(readName(body), body.readLong());
                 body.requireEnd();
                 yield peer;
             }
@@ -342,7 +342,7 @@ public final class RecordCodec {
                 yield opening;
             }
             case SEEN -> {
-                SeenRecord seen = new SeenRecord(name(body), body.readStorePoint());
+                SeenRecord seen = new SeenRecord(readName(body), body.readStorePoint());
                 body.requireEnd();
                 yield seen;
             }
@@ -350,7 +350,7 @@ public final class RecordCodec {
         };
     }
 
-    private static String name(PayloadReader body) throws BadFrameException {
+    private static String readName(PayloadReader body) throws BadFrameException {
         return body.readName(Limits.MAX_NAME_BYTES);
     }
 

@@ -45,8 +45,8 @@ final class RecordWalker {
         target.putInt(offset + KIND_OFFSET, kind, LE);
     }
 
-    /** True if a record of that length and kind begins there. */
-    static boolean begins(DirectBuffer source, int offset, int length, int kind) {
+    /** Whether a record of the given length and kind starts at {@code offset}. */
+    static boolean hasRecordAt(DirectBuffer source, int offset, int length, int kind) {
         return source.getInt(offset, LE) == length && source.getInt(offset + KIND_OFFSET, LE) == kind;
     }
 

@@ -50,7 +50,7 @@ import org.agrona.DirectBuffer;
  * </pre>
  */
 public final class RequestCodec {
-    /** Longest message of a failure in bytes of UTF-8; longer ones are cut. */
+    /** The maximum length of a failure message, in UTF-8 bytes. Longer messages are truncated. */
     public static final int MAX_TEXT_BYTES = 1024;
 
     private static final int PROPOSE = 1;
@@ -65,7 +65,7 @@ public final class RequestCodec {
     private static final int WITNESS_SNAPSHOT = 10;
     private static final int SLEEP = 11;
     private static final int ECHO = 12;
-    /** Calls travel as proposals of these kinds, which no log entry has. */
+    /** Group calls and host calls are encoded as proposals with these entry kinds, which never appear in a log. */
     private static final byte GROUP_CALL = 127;
 
     private static final byte HOST_CALL = 126;
@@ -104,7 +104,7 @@ public final class RequestCodec {
                 continue;
             }
             body.wrap(buffer, records.bodyOffset(), records.bodyLength());
-            sink.accept(request(records.kind(), body));
+            sink.accept(readRequest(records.kind(), body));
         }
         return skipped;
     }
@@ -122,12 +122,12 @@ public final class RequestCodec {
                 continue;
             }
             body.wrap(buffer, records.bodyOffset(), records.bodyLength());
-            sink.accept(response(records.kind(), body));
+            sink.accept(readResponse(records.kind(), body));
         }
         return skipped;
     }
 
-    private static HostRequest request(int kind, PayloadReader body) throws BadFrameException {
+    private static HostRequest readRequest(int kind, PayloadReader body) throws BadFrameException {
         long requestId = body.readLong();
         long groupId = body.readLong();
         long groupUid = body.readLong();
@@ -170,7 +170,7 @@ public final class RequestCodec {
             return part;
         }
         if (kind == SNAPSHOT_HELD) {
-            return readHeld(requestId, groupId, groupUid, timeoutMs, body);
+            return readSnapshotHeld(requestId, groupId, groupUid, timeoutMs, body);
         }
         long value = body.readLong();
         body.requireEnd();
@@ -225,8 +225,8 @@ public final class RequestCodec {
         return sleep;
     }
 
-    private static SnapshotHeld readHeld(long requestId, long groupId, long groupUid, int timeoutMs, PayloadReader body)
-            throws BadFrameException {
+    private static SnapshotHeld readSnapshotHeld(
+            long requestId, long groupId, long groupUid, int timeoutMs, PayloadReader body) throws BadFrameException {
         SnapshotHeld held = new SnapshotHeld(
                 requestId,
                 groupId,
@@ -281,7 +281,7 @@ public final class RequestCodec {
         return length;
     }
 
-    private static HostResponse response(int kind, PayloadReader body) throws BadFrameException {
+    private static HostResponse readResponse(int kind, PayloadReader body) throws BadFrameException {
         long requestId = body.readLong();
         if (kind == PROPOSE_OK) {
             long index = body.readLong();
@@ -298,7 +298,7 @@ public final class RequestCodec {
         HostResponse response;
         if (kind == FAILED) {
             int code = body.readShort();
-            Outcome outcome = outcome(body.readByte());
+            Outcome outcome = decodeOutcome(body.readByte());
             response = new Failed(requestId, code, outcome, body.readString(MAX_TEXT_BYTES));
         } else {
             response = new TransferOk(requestId);
@@ -338,7 +338,7 @@ public final class RequestCodec {
             byte[] data = ok.data();
             return PROPOSE_OK_LENGTH + (data == null ? 0 : data.length);
         } else if (response instanceof Failed failed) {
-            return FAILED_LENGTH + cut(failed.message()).length;
+            return FAILED_LENGTH + truncatedUtf8(failed.message()).length;
         } else if (response instanceof SnapshotChunkOk part) {
             return RESPONSE_LENGTH + part.bytes().length;
         }
@@ -346,7 +346,7 @@ public final class RequestCodec {
     }
 
     static void append(FrameBuffer frame, HostRequest request) {
-        header(frame, length(request), kind(request));
+        appendHeader(frame, length(request), kind(request));
         frame.appendLong(request.requestId());
         frame.appendLong(request.groupId());
         frame.appendLong(request.groupUid());
@@ -405,7 +405,7 @@ public final class RequestCodec {
     static void append(FrameBuffer frame, HostResponse response) {
         int length = length(response);
         if (response instanceof ProposeOk ok) {
-            header(frame, length, PROPOSE_OK);
+            appendHeader(frame, length, PROPOSE_OK);
             frame.appendLong(ok.requestId());
             frame.appendLong(ok.index());
             frame.appendLong(ok.term());
@@ -416,19 +416,19 @@ public final class RequestCodec {
                 frame.append(data, 0, data.length);
             }
         } else if (response instanceof Failed failed) {
-            byte[] text = cut(failed.message());
-            header(frame, length, FAILED);
+            byte[] text = truncatedUtf8(failed.message());
+            appendHeader(frame, length, FAILED);
             frame.appendLong(failed.requestId());
             frame.appendShort(failed.code());
             frame.appendByte(outcomeCode(failed.outcome()));
             frame.appendShort(text.length);
             frame.append(text, 0, text.length);
         } else if (response instanceof SnapshotChunkOk part) {
-            header(frame, length, SNAPSHOT_CHUNK_OK);
+            appendHeader(frame, length, SNAPSHOT_CHUNK_OK);
             frame.appendLong(part.requestId());
             frame.append(part.bytes(), 0, part.bytes().length);
         } else {
-            header(frame, length, TRANSFER_OK);
+            appendHeader(frame, length, TRANSFER_OK);
             frame.appendLong(response.requestId());
         }
     }
@@ -461,9 +461,9 @@ public final class RequestCodec {
         return SNAPSHOT_CHUNK;
     }
 
-    private static void header(FrameBuffer frame, int length, int kind) {
+    private static void appendHeader(FrameBuffer frame, int length, int kind) {
         int start = frame.reserve(RecordWalker.HEADER_LENGTH);
-        RecordWalker.putHeader(frame.own(), start, length, kind);
+        RecordWalker.putHeader(frame.ownedBuffer(), start, length, kind);
     }
 
     private static int outcomeCode(Outcome outcome) {
@@ -474,7 +474,7 @@ public final class RequestCodec {
         };
     }
 
-    private static Outcome outcome(int code) throws BadFrameException {
+    private static Outcome decodeOutcome(int code) throws BadFrameException {
         return switch (code) {
             case 0 -> Outcome.NOT_APPLIED;
             case 1 -> Outcome.UNKNOWN;
@@ -483,7 +483,7 @@ public final class RequestCodec {
         };
     }
 
-    private static byte[] cut(String text) {
-        return Text.cut(text, MAX_TEXT_BYTES).getBytes(StandardCharsets.UTF_8);
+    private static byte[] truncatedUtf8(String text) {
+        return Text.truncate(text, MAX_TEXT_BYTES).getBytes(StandardCharsets.UTF_8);
     }
 }

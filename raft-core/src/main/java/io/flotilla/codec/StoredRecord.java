@@ -31,10 +31,13 @@ public sealed interface StoredRecord {
     /** A peer has confirmed that it persisted this host's store incarnation. */
     record PinnedByRecord(String hostId, long storeIncarnation) implements StoredRecord {}
 
-    /** One opening of this host's store, and the position that the store reached in it. */
+    /** The position that this host's store reached during one opening (the time from open to close). */
     record OpeningRecord(StorePoint point) implements StoredRecord {}
 
-    /** A store position that a peer reported: that of its own store, or one of this store that reveals a rollback. */
+    /**
+     * A store position that a peer reported. It describes either the peer's store or, as evidence of a rollback, this
+     * host's store.
+     */
     record SeenRecord(String hostId, StorePoint point) implements StoredRecord {}
 
     /**
@@ -61,7 +64,7 @@ public sealed interface StoredRecord {
      * @param index the last entry that the table includes
      * @param commandIndex the last command at or below {@code index}; the state machine has synced it
      */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record SessionsRecord(long index, long commandIndex, byte[] table) implements StoredRecord {}
 
     /**
@@ -76,12 +79,12 @@ public sealed interface StoredRecord {
      * The newest snapshot of a replica on this host. Its file in the {@code SnapshotStorage} is durable before this
      * record is.
      *
-     * @param name of the file
+     * @param name the name of the file
      * @param index the last entry in the snapshot
-     * @param term of that entry
+     * @param term the term of that entry
      * @param commandIndex the last command in the snapshot; later entries are not commands
-     * @param length of the file in bytes
-     * @param checksum of the file
+     * @param length the length of the file in bytes
+     * @param checksum the checksum of the file
      * @param installing whether it came from another host and is not restored yet. The state machine's own data is
      *     invalid until then
      */

@@ -2,12 +2,12 @@ package io.flotilla.codec;
 
 import java.nio.charset.StandardCharsets;
 
-/** Text for the wire. */
+/** Truncates and sanitizes text that is exchanged between hosts. */
 final class Text {
     private Text() {}
 
     /** The longest prefix of whole characters that fits in {@code maxBytes} bytes of UTF-8. */
-    static String cut(String text, int maxBytes) {
+    static String truncate(String text, int maxBytes) {
         if (text.getBytes(StandardCharsets.UTF_8).length <= maxBytes) {
             return text;
         }

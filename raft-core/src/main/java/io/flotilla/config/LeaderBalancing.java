@@ -10,7 +10,7 @@ import java.util.function.LongFunction;
 /**
  * Settings of the leader balancer. Use the same ones on every host: a host without a balancer is given no leaderships.
  * Once placement has a configuration, it balances the groups that it manages, and uses only {@code preferredHosts}.
- * It leaves alone those with witnesses or permanent learners.
+ * Placement skips groups with witnesses or permanent learners.
  *
  * @param interval the time between rounds; 1 second to 1 day
  * @param maxTransfers the most leaderships that a host gives away in one round; at least 1
@@ -34,8 +34,8 @@ public record LeaderBalancing(Duration interval, int maxTransfers, LongFunction<
     }
 
     /**
-     * Returns the hosts that may lead a group: the preferred ones among {@code available}, or all of those if none is
-     * preferred. The balancer and placement both even out leaderships within this choice.
+     * Returns the hosts that may lead a group: the preferred ones among {@code available}, or all available hosts if
+     * none is preferred. The balancer and placement both even out leaderships within this choice.
      *
      * @param available the hosts of the leader and of the voters that could take over
      */

@@ -55,7 +55,10 @@ public final class Limits {
     /** The maximum request timeout. Longer timeouts are capped so that deadlines cannot overflow. */
     public static final Duration MAX_TIMEOUT = Duration.ofDays(1);
 
-    /** Open sessions per group; one more evicts the least recently used. Part of the log format, so not a setting. */
+    /**
+     * The maximum number of open sessions per group. Opening another evicts the least recently used. The limit is part
+     * of the log format, so it is not configurable.
+     */
     public static final int MAX_SESSIONS = 4096;
 
     /** The span of sequence numbers that a session can have in flight or repeat. Part of the log format. */

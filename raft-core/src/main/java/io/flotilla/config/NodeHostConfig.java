@@ -134,8 +134,8 @@ public final class NodeHostConfig {
     public static SortedMap<String, String> addressBook(Map<String, String> hostIdToAddress) {
         SortedMap<String, String> book = copyOf(hostIdToAddress);
         List<String> problems = new ArrayList<>();
-        requireBook(problems, book);
-        refuse(problems);
+        checkAddressBook(problems, book);
+        throwIfProblems(problems);
         return book;
     }
 
@@ -146,7 +146,7 @@ public final class NodeHostConfig {
         return Collections.unmodifiableSortedMap(copy);
     }
 
-    private static void requireBook(List<String> problems, SortedMap<String, String> book) {
+    private static void checkAddressBook(List<String> problems, SortedMap<String, String> book) {
         Map<String, String> owners = new TreeMap<>();
         book.forEach((host, address) -> {
             requireAddress(problems, "address of host " + host, address, 1);
@@ -166,7 +166,7 @@ public final class NodeHostConfig {
         }
     }
 
-    private static void refuse(List<String> problems) {
+    private static void throwIfProblems(List<String> problems) {
         if (!problems.isEmpty()) {
             throw new FlotillaException.InvalidRequest(String.join("; ", problems));
         }
@@ -330,7 +330,8 @@ public final class NodeHostConfig {
 
         /**
          * Enables {@link io.flotilla.NodeHost#placement}, which needs a {@link #resolver}. Off by default. Once it has a
-         * configuration, placement also balances leaders, and {@link #leaderBalancing} is suspended.
+         * configuration, placement also balances leaders, and uses only the preferred hosts of
+         * {@link #leaderBalancing}.
          */
         public Builder placement(boolean enabled) {
             placement = enabled;
@@ -338,9 +339,10 @@ public final class NodeHostConfig {
         }
 
         /**
-         * States whether this data directory was created to join an existing cluster (true) or to bootstrap one (false).
-         * Peers accept a joining host even if they knew it with another disk. By default, a host with a resolver counts as
-         * joining until it has bootstrapped a group with hosts that know no earlier disk of it.
+         * States whether this data directory was created to join an existing cluster (true) or to bootstrap one
+         * (false). Peers accept a joining host even if they knew it with another disk. By default, a host with a
+         * resolver counts as joining until it has bootstrapped a group with peers that never knew this host with an
+         * earlier disk.
          */
         public Builder joining(boolean value) {
             joining = value;
@@ -366,12 +368,12 @@ public final class NodeHostConfig {
             if (problem != null) {
                 problems.add("advertisedAddress: " + problem);
             }
-            requireBook(problems, addresses);
-            refuse(problems);
+            checkAddressBook(problems, addresses);
+            throwIfProblems(problems);
             return new NodeHostConfig(copy());
         }
 
-        /** A built configuration does not change when its builder is used again. */
+        /** Copies the builder, so that reusing it cannot change a configuration that is already built. */
         private Builder copy() {
             Builder copy = new Builder(deployment, hostId, directory, logDb, transport);
             copy.listenAddress = listenAddress;

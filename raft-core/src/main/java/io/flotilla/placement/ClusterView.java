@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where replicas are, as the hosts have reported it at slightly different times. Immutable.
+ * The locations of replicas, from reports that the hosts made at slightly different times. Immutable.
  *
  * @param hosts every host that was asked, by id
  * @param groups every group of which some host reported a replica, ordered by id

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Evens out replicas or leaderships. It repeatedly moves one replica or leadership from the most loaded host to a host
  * with at least two fewer. If constraints forbid every direct move, a breadth-first search finds a chain of moves
- * through other hosts. Each step lowers the sum of the squared loads, so it ends.
+ * through other hosts. Each step lowers the sum of the squared loads, so the algorithm terminates.
  */
 final class LoadSpreader {
     private record Step(
@@ -36,8 +36,8 @@ final class LoadSpreader {
         while (!open.isEmpty() && open.last().load - open.first().load >= 2) {
             PlannedHost busiest = open.last();
             Step step = direct(busiest);
-            for (step = step != null ? step : chain(busiest); step != null; step = step.before) {
-                if (!allows(step.group, step.from, step.to)) {
+            for (step = step != null ? step : findMoveChain(busiest); step != null; step = step.before) {
+                if (!canMove(step.group, step.from, step.to)) {
                     open.remove(busiest);
                     break;
                 }
@@ -53,7 +53,7 @@ final class LoadSpreader {
                 if (to.load > from.load - 2) {
                     break;
                 }
-                if (allows(group, from, to)) {
+                if (canMove(group, from, to)) {
                     return new Step(group, from, to, null);
                 }
             }
@@ -65,7 +65,7 @@ final class LoadSpreader {
      * Returns the last step of a shortest chain of moves to a less loaded host. If there is no chain, returns null and
      * removes the hosts that the search reached from {@link #open}.
      */
-    private @Nullable Step chain(PlannedHost start) {
+    private @Nullable Step findMoveChain(PlannedHost start) {
         TreeSet<PlannedHost> unseen = new TreeSet<>(open);
         unseen.remove(start);
         ArrayDeque<Step> queue = new ArrayDeque<>();
@@ -75,7 +75,7 @@ final class LoadSpreader {
             for (PlannedGroup group : from.movable) {
                 List<PlannedHost> reached = new ArrayList<>();
                 for (PlannedHost to : candidates(group, unseen)) {
-                    if (allows(group, from, to)) {
+                    if (canMove(group, from, to)) {
                         Step step = new Step(group, from, to, last);
                         if (to.load <= start.load - 2) {
                             return step;
@@ -102,7 +102,7 @@ final class LoadSpreader {
         return voters;
     }
 
-    private boolean allows(PlannedGroup group, PlannedHost from, PlannedHost to) {
+    private boolean canMove(PlannedGroup group, PlannedHost from, PlannedHost to) {
         return leaders || group.canMove(from, to);
     }
 
@@ -118,7 +118,7 @@ final class LoadSpreader {
         } else {
             step.group.remove(step.from);
             step.group.add(step.to);
-            step.group.changedFor(Move.Reason.BALANCE);
+            step.group.markChanged(Move.Reason.BALANCE);
         }
         open.add(step.from);
         open.add(step.to);

@@ -15,7 +15,7 @@ public record Move(long groupId, long membershipIndex, Reason reason, List<Strin
     public enum Reason {
         /** The group has too few or too many replicas, or a replica on a host that is leaving, dead or wiped. */
         REPLICAS,
-        /** The group violates its pin, or could be spread over more zones. */
+        /** The group is not on the hosts that it is pinned to, or could be spread over more zones. */
         CONSTRAINT,
         /** Hosts have different numbers of replicas. */
         BALANCE,

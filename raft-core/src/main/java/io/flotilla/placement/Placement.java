@@ -24,7 +24,9 @@ public interface Placement {
      */
     void bootstrap(Collection<String> hostIds);
 
-    /** Returns the last configuration that this host has learned, also before a restart; null if there is none. */
+    /**
+     * Returns the last configuration that this host has learned, or null if there is none. The value survives restarts.
+     */
     @Nullable
     PlacementConfig cached();
 

@@ -13,8 +13,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Where groups should be. Immutable. Constructors throw {@link FlotillaException.InvalidRequest} for a configuration
- * that cannot be satisfied.
+ * The desired placement of groups on hosts. Immutable. Constructors throw {@link FlotillaException.InvalidRequest} for
+ * a configuration that cannot be satisfied.
  *
  * @param version incremented by each update; 0 for a configuration that is not stored yet
  * @param firstGroup the lowest managed group id, at least 0

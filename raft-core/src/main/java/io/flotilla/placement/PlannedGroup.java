@@ -51,12 +51,12 @@ final class PlannedGroup {
         return host.state.up();
     }
 
-    void changedFor(Move.Reason why) {
+    void markChanged(Move.Reason why) {
         reason = reason == null ? why : reason;
     }
 
     /** The number of the group's replicas in the zone of that host. */
-    int inZoneOf(PlannedHost host) {
+    int replicasInZoneOf(PlannedHost host) {
         int count = 0;
         for (int i = 0; i < hosts.size(); i++) {
             count += hosts.get(i).zone == host.zone ? 1 : 0;
@@ -66,7 +66,7 @@ final class PlannedGroup {
 
     /** Whether a replica can move without making the spread over zones worse. */
     boolean canMove(PlannedHost from, PlannedHost to) {
-        return (from.zone == to.zone || inZoneOf(to) < inZoneOf(from)) && canAdd(to);
+        return (from.zone == to.zone || replicasInZoneOf(to) < replicasInZoneOf(from)) && canAdd(to);
     }
 
     boolean canAdd(PlannedHost host) {

@@ -69,14 +69,14 @@ public final class Planner {
     private List<Move> plan() {
         view.groups().stream()
                 .filter(group -> config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP)
-                .forEach(this::load);
+                .forEach(this::addObservedGroup);
         for (PlannedGroup group : groups) {
             List<String> pin = config.pins().get(group.observed.groupId());
             if (pin != null) {
-                pin(group, pin.stream().map(this::host).toList());
+                applyPin(group, pin.stream().map(this::host).toList());
                 continue;
             }
-            restoreCount(group);
+            restoreReplicaCount(group);
             if (group.hosts.stream().allMatch(host -> host.isAvailable() && group.worksOn(host))) {
                 spreadOverZones(group);
                 if (group.isCounted()) {
@@ -88,7 +88,7 @@ public final class Planner {
         new LoadSpreader(receivers, false).run();
         List<Move> moves = new ArrayList<>();
         groups.forEach(group -> addMove(group, moves));
-        // The metadata group has the highest id, so it goes first.
+        // Ties are broken by descending group id, so the metadata group, which has the highest id, goes first.
         moves.sort(Comparator.comparing(Move::reason).thenComparing(order).thenComparingLong(move -> -move.groupId()));
         return moves.isEmpty() && config.balancing().maxTransfers() > 0 ? leaderMoves() : moves;
     }
@@ -109,7 +109,7 @@ public final class Planner {
         });
     }
 
-    private void load(ClusterView.Group observed) {
+    private void addObservedGroup(ClusterView.Group observed) {
         PlannedGroup group = new PlannedGroup(observed);
         boolean stalled = observed.isMoving() && isStalled(observed);
         boolean changeable =
@@ -119,12 +119,12 @@ public final class Planner {
             if (replica.state() == ReplicaRole.REMOVED
                     || (stalled && replica.isJoining() && replica.blockedFor().compareTo(STALLED) >= 0)) {
                 group.barred.add(host(replica.hostId()));
-                group.changedFor(Move.Reason.REPLICAS);
+                group.markChanged(Move.Reason.REPLICAS);
             } else if ((stalled ? replica.role() : replica.target()) == MemberRole.VOTER) {
                 group.add(host(replica.hostId()));
             }
             if (stalled || replica.lost()) {
-                group.changedFor(Move.Reason.REPLICAS);
+                group.markChanged(Move.Reason.REPLICAS);
             }
         }
         if (changeable && !group.hosts.isEmpty()) {
@@ -154,16 +154,16 @@ public final class Planner {
         return joinerGone || margin <= 0;
     }
 
-    private static void pin(PlannedGroup group, List<PlannedHost> pinned) {
+    private static void applyPin(PlannedGroup group, List<PlannedHost> pinned) {
         if (group.barred.isEmpty()
                 && pinned.stream().allMatch(host -> host.state.acceptsReplicas() || group.hosts.contains(host))) {
             List.copyOf(group.hosts).forEach(group::remove);
             pinned.forEach(group::add);
-            group.changedFor(Move.Reason.CONSTRAINT);
+            group.markChanged(Move.Reason.CONSTRAINT);
         }
     }
 
-    private void restoreCount(PlannedGroup group) {
+    private void restoreReplicaCount(PlannedGroup group) {
         int wanted = config.replicas() == 0 ? staying : config.replicas();
         if (!group.isCounted()) {
             wanted = Math.min(staying, wanted >= 5 ? 5 : 3);
@@ -175,7 +175,7 @@ public final class Planner {
         if (evicted.isEmpty() && group.hosts.size() == wanted) {
             return;
         }
-        group.changedFor(Move.Reason.REPLICAS);
+        group.markChanged(Move.Reason.REPLICAS);
         evicted.forEach(group::remove);
         while (group.hosts.size() > wanted) {
             group.remove(mostDispensable(group));
@@ -193,13 +193,13 @@ public final class Planner {
     private void spreadOverZones(PlannedGroup group) {
         while (true) {
             PlannedHost from = mostDispensable(group);
-            PlannedHost to = group.inZoneOf(from) > 1 ? bestReceiver(group) : null;
-            if (to == null || group.inZoneOf(to) + 1 >= group.inZoneOf(from)) {
+            PlannedHost to = group.replicasInZoneOf(from) > 1 ? bestReceiver(group) : null;
+            if (to == null || group.replicasInZoneOf(to) + 1 >= group.replicasInZoneOf(from)) {
                 return;
             }
             group.remove(from);
             group.add(to);
-            group.changedFor(Move.Reason.CONSTRAINT);
+            group.markChanged(Move.Reason.CONSTRAINT);
         }
     }
 
@@ -207,7 +207,7 @@ public final class Planner {
         return Collections.max(
                 group.hosts,
                 Comparator.<PlannedHost, Boolean>comparing(host -> !group.worksOn(host))
-                        .thenComparingInt(group::inZoneOf)
+                        .thenComparingInt(group::replicasInZoneOf)
                         .thenComparing(Comparator.naturalOrder()));
     }
 
@@ -217,7 +217,7 @@ public final class Planner {
         int fewest = Integer.MAX_VALUE;
         int lightest = Integer.MAX_VALUE;
         for (PlannedHost host : receivers) {
-            int inZone = group.inZoneOf(host);
+            int inZone = group.replicasInZoneOf(host);
             if ((inZone < fewest || (inZone == fewest && host.load < lightest)) && group.canAdd(host)) {
                 best = host;
                 fewest = inZone;
@@ -317,7 +317,9 @@ public final class Planner {
                 .toList();
     }
 
-    /** Keeps only the hosts that may lead the group. Returns true if its leadership has to move to one of them. */
+    /**
+     * Keeps only the hosts that may lead the group. Returns true if the leadership has to move to one of those hosts.
+     */
     private boolean restrictToCandidates(PlannedGroup group) {
         PlannedHost leader = host(group.leader);
         List<String> usable = Stream.concat(

@@ -43,16 +43,16 @@ final class Candidate extends Contender {
     void onDurable() {
         if (!ownVoteCounted && raft().isVoteDurable()) {
             ownVoteCounted = true;
-            decide(tally().count(raft().selfId(), true));
+            onVoteResult(tally().count(raft().selfId(), true));
         }
     }
 
     @Override
     void onVoteResponse(VoteResponse message) {
-        decide(tally().count(message.from(), message.granted()));
+        onVoteResult(tally().count(message.from(), message.granted()));
     }
 
-    private void decide(VoteResult result) {
+    private void onVoteResult(VoteResult result) {
         switch (result) {
             case WON -> raft().becomeLeader();
             case LOST -> raft().becomeFollower(raft().term(), 0);

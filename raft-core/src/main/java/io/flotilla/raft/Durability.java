@@ -5,11 +5,11 @@ package io.flotilla.raft;
  * index that was overwritten twice may have its first term back while the first write is still in flight.
  */
 final class Durability {
-    /** Highest writeId handed out. */
+    /** The highest writeId issued so far. */
     private long newest;
     /** Every write up to this one is durable. */
     private long durable;
-    /** The last write that carried term and vote. */
+    /** The id of the last write that included the term and vote. */
     private long hardStateWrite;
     /** The term or vote has changed, and no write carries the change yet. */
     private boolean hardStateChanged;
@@ -29,8 +29,8 @@ final class Durability {
         return hardStateChanged;
     }
 
-    /** The id of a new write. It carries term and vote if they changed. */
-    long issue() {
+    /** Returns the id for a new write. That write must include the term and vote if they have changed. */
+    long issueWriteId() {
         newest++;
         if (hardStateChanged) {
             hardStateWrite = newest;
@@ -40,7 +40,7 @@ final class Durability {
     }
 
     /** Marks every write up to {@code writeId} as durable. Returns false if that was already known. */
-    boolean report(long writeId) {
+    boolean markDurable(long writeId) {
         Invariants.check(writeId <= newest, "durable writeId was never issued: reported, newest", writeId, newest);
         if (writeId <= durable) {
             return false;
@@ -58,7 +58,7 @@ final class Durability {
         return writeId <= durable;
     }
 
-    long newest() {
+    long newestWriteId() {
         return newest;
     }
 

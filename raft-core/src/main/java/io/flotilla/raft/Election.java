@@ -33,8 +33,8 @@ final class Election {
 
     /**
      * Sends a PreVote to all other members, which changes no state. A replica that may not lead does this after an
-     * election timeout: it may have been removed while it was down, and a member that knows so replies with a removal
-     * notice.
+     * election timeout: it may have been removed while it was down, and a member that knows of the removal replies with
+     * a removal notice.
      */
     void sendPreVote() {
         raft.timer().restart(raft.nowNs());

@@ -16,7 +16,7 @@ final class ElectionTimer {
         this.shortestNs = shortestNs;
         this.random = random;
         baseNs = nowNs;
-        redraw();
+        randomizeTimeout();
     }
 
     void restart(long nowNs) {
@@ -24,7 +24,7 @@ final class ElectionTimer {
     }
 
     /** Draws a new timeout without restarting the timer. */
-    void redraw() {
+    void randomizeTimeout() {
         timeoutNs = shortestNs + Math.floorMod(random.nextLong(), shortestNs);
     }
 

@@ -18,7 +18,10 @@ class Follower extends Role {
     /** Null until the first read, and while the replica is suspended. */
     private @Nullable ForwardedReads reads;
 
-    /** Ends with this object, which is replaced whenever the term or the leader changes. */
+    /**
+     * Whether host-level heartbeats (pulses) replace the election timer. A change of term or leader resets this flag,
+     * because it creates a new Follower.
+     */
     private boolean reliesOnPulses;
 
     Follower(Raft raft) {
@@ -49,7 +52,7 @@ class Follower extends Role {
 
     @Override
     void reportGauges(GaugeSink gauges) {
-        gauges.add("reads_unplaced", reads == null ? 0 : reads.waiting());
+        gauges.add("reads_unplaced", reads == null ? 0 : reads.pendingCount());
     }
 
     @Override
@@ -90,7 +93,7 @@ class Follower extends Role {
                 && log.termAt(message.previousIndex()) != message.previousTerm()) {
             reject(message);
         } else {
-            log.accept(message.blocks());
+            log.appendFromLeader(message.blocks());
             raft().followMembership();
             log.commitTo(Math.min(message.commit(), last));
             acknowledge(message, last);
@@ -103,7 +106,7 @@ class Follower extends Role {
         RaftLog log = raft().log();
         raft().onLeaderContact(message.from());
         if (message.commit() > log.lastIndex()) {
-            throw new ProtocolError(raft().name() + " the leader " + message.from() + " reports that entry "
+            throw new ProtocolError(raft().logPrefix() + " the leader " + message.from() + " reports that entry "
                     + message.commit() + " was durable here (term " + message.term() + "), but the log ends at "
                     + log.lastIndex() + ": entries were lost");
         }
@@ -130,7 +133,7 @@ class Follower extends Role {
         raft().onLeaderContact(message.from());
         RaftLog log = raft().log();
         log.checkCommitted(message.index(), message.index(), message.indexTerm());
-        if (log.lacks(message.index(), message.indexTerm())) {
+        if (log.needsSnapshotAt(message.index(), message.indexTerm())) {
             raft().update().snapshotOffer = message;
         } else {
             log.commitTo(message.index()); // a snapshot holds only committed entries, and this log matches it
@@ -173,13 +176,13 @@ class Follower extends Role {
     @Override
     void leave() {
         if (reads != null) {
-            reads.drop();
+            reads.dropAll();
         }
     }
 
     @Override
     void shrink() {
-        if (reads != null && reads.waiting() == 0) {
+        if (reads != null && reads.pendingCount() == 0) {
             reads = null;
         }
     }

@@ -11,7 +11,7 @@ import org.agrona.collections.LongArrayList;
  * leadership after they arrived.
  */
 final class ForwardedReads {
-    /** More pending reads than this mean that the leader does not answer. The oldest are then dropped. */
+    /** The limit on pending reads, reached only if the leader does not answer. The oldest reads are then dropped. */
     private static final int MAX_WAITING = 4096;
 
     /** Much longer than the interval at which the engine retries a read. */
@@ -22,7 +22,7 @@ final class ForwardedReads {
     /** Ids of the pending reads, ascending. */
     private final LongArrayList waiting = new LongArrayList(2, 0);
 
-    /** Newest read that the leader was asked for. */
+    /** The id of the newest read included in a ReadIndex request. */
     private long asked;
 
     private boolean unsent;
@@ -52,7 +52,7 @@ final class ForwardedReads {
     /** Drops the pending reads once the newest has timed out: the response was lost, and no caller still waits. */
     void dropExpired() {
         if (!waiting.isEmpty() && raft.nowNs() - newestAtNs > TIMEOUT_NS) {
-            drop();
+            dropAll();
         }
     }
 
@@ -61,8 +61,8 @@ final class ForwardedReads {
         return waiting.isEmpty() ? Long.MAX_VALUE : newestAtNs + TIMEOUT_NS + 1;
     }
 
-    /** Reads without an answer. */
-    int waiting() {
+    /** The number of pending reads. */
+    int pendingCount() {
         return waiting.size();
     }
 
@@ -103,7 +103,7 @@ final class ForwardedReads {
     }
 
     /** Drops all pending reads. */
-    void drop() {
+    void dropAll() {
         for (int i = 0; i < waiting.size(); i++) {
             raft.update().dropRead(waiting.getLong(i));
         }

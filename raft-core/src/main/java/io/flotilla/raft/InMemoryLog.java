@@ -33,7 +33,7 @@ final class InMemoryLog {
     private int idle;
 
     private long idleBytes;
-    /** The size of all blocks. */
+    /** The total size of all blocks, in bytes. */
     private long bytes;
 
     /** Blocks in [head, durable) are durable. */
@@ -44,24 +44,24 @@ final class InMemoryLog {
     private long nextIndex;
     private long durableIndex;
 
-    /** Empty, after a durable log that ends at {@code lastIndex}. */
+    /** Creates an empty tail for a durable log that ends at {@code lastIndex}. */
     InMemoryLog(long lastIndex, long groupUid) {
         this.groupUid = groupUid;
         nextIndex = lastIndex + 1;
         durableIndex = lastIndex;
     }
 
-    /** Lowest index in memory; {@code lastIndex + 1} when none is. */
+    /** The lowest index in memory; {@code lastIndex + 1} if no entry is in memory. */
     long firstIndex() {
         return head == end ? nextIndex : blocks[head].firstIndex();
     }
 
-    /** Last index of the log that is durable here. */
+    /** The last index that is durable on this replica. */
     long durableIndex() {
         return durableIndex;
     }
 
-    /** Bytes of blocks that are not durable, or wait to be committed or applied. */
+    /** The total size of the blocks that still have to be persisted, committed or applied. */
     long neededBytes() {
         return bytes - idleBytes;
     }
@@ -126,7 +126,7 @@ final class InMemoryLog {
         return taken;
     }
 
-    /** Every write up to {@code writeId} is durable. */
+    /** Records that every write up to {@code writeId} is durable. */
     void markDurable(long writeId) {
         int before = durable;
         while (durable < written && writeIds[durable] <= writeId) {
@@ -181,7 +181,7 @@ final class InMemoryLog {
     /**
      * Collects the blocks that cover {@code [low, high)}.
      *
-     * @return false, and nothing added, if they are not all here
+     * @return false if part of the range is not in memory; nothing is added then
      */
     boolean collect(long low, long high, List<EntryBlock> into) {
         if (low >= high) {
@@ -197,10 +197,10 @@ final class InMemoryLog {
     }
 
     /**
-     * Returns blocks from exactly {@code low} on, which must be in memory. Only the first may be sliced. There is at
-     * least one, and more only within {@code maxBytes}.
+     * Returns blocks starting exactly at {@code low}, which must be in memory. Only the first block may be a slice.
+     * Returns at least one block, and more while they fit in {@code maxBytes}.
      */
-    List<EntryBlock> from(long low, int maxBytes) {
+    List<EntryBlock> blocksFrom(long low, int maxBytes) {
         int position = positionOf(low);
         EntryBlock first = blocks[position];
         if (first.firstIndex() != low) {
@@ -219,7 +219,7 @@ final class InMemoryLog {
         return Arrays.asList(found);
     }
 
-    /** Position of the block that holds {@code index}, which must be here. */
+    /** The array position of the block that holds {@code index}. The index must be in memory. */
     private int positionOf(long index) {
         int low = head;
         int high = end - 1;

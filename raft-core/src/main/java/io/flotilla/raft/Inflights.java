@@ -40,7 +40,7 @@ final class Inflights {
         return bytes;
     }
 
-    /** A message that ends at {@code lastIndex} was sent. */
+    /** Records that a message that ends at {@code lastIndex} was sent. */
     void add(long lastIndex, int length) {
         if (count == lengths.length) {
             grow();
@@ -52,7 +52,7 @@ final class Inflights {
         bytes += length;
     }
 
-    /** Everything up to {@code index} is acknowledged. */
+    /** Removes the messages that are acknowledged up to {@code index}. */
     void freeTo(long index) {
         while (count > 0 && lastIndexes[start] <= index) {
             bytes -= lengths[start];

@@ -18,7 +18,7 @@ import java.util.List;
  */
 public record InitialState(
         HardState hardState, TermRuns terms, long lastWriteId, List<MembershipEntry> memberships, long appliedIndex) {
-    /** For a log that has only its bootstrap membership. */
+    /** Creates the state for a log that has only its bootstrap membership. */
     public InitialState(
             HardState hardState, TermRuns terms, long lastWriteId, Membership membership, long appliedIndex) {
         this(hardState, terms, lastWriteId, List.of(new MembershipEntry(0, 0, membership)), appliedIndex);

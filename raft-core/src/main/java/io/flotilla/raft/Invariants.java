@@ -27,9 +27,10 @@ final class Invariants {
                 || log.durableIndex() > log.lastIndex()
                 || log.applied() < log.firstIndex() - 1
                 || log.lastTerm() > raft.term()) {
-            throw new ProtocolError(raft.name() + " inconsistent log indexes: first " + log.firstIndex() + ", applied "
-                    + log.applied() + ", commit " + log.commit() + ", durable " + log.durableIndex() + ", last "
-                    + log.lastIndex() + " t" + log.lastTerm() + ", term " + raft.term());
+            throw new ProtocolError(
+                    raft.logPrefix() + " inconsistent log indexes: first " + log.firstIndex() + ", applied "
+                            + log.applied() + ", commit " + log.commit() + ", durable " + log.durableIndex() + ", last "
+                            + log.lastIndex() + " t" + log.lastTerm() + ", term " + raft.term());
         }
     }
 }

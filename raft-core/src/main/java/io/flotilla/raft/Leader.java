@@ -40,18 +40,20 @@ final class Leader extends Role {
     private final LeaderLease lease;
     /** Whether {@link #flush} has work. */
     private boolean work = true;
-    /** An index may have reached a quorum. */
+    /** Whether a new index may have reached a quorum, so that the commit index must be recomputed. */
     private boolean commitCheckDue;
     /** When the next quorum check is due. */
     private long quorumDeadlineNs;
 
-    /** Whether this leader and its supporters form a quorum. See {@link Support}. */
+    /**
+     * Whether this leader forms a quorum with the members that it tracks by host-level heartbeats. See {@link Support}.
+     */
     private boolean supported;
 
-    /** A read on another replica may wait for entries up to here. */
+    /** The highest index that a read on another replica may be waiting for. */
     private long remoteReadIndex;
 
-    /** The newest membership may have removed members. They are notified once it is committed. */
+    /** Whether the newest membership may have removed members, which must be notified once it is committed. */
     private boolean removalNoticePending;
     /** Whether a membership change is in progress, or this leader is not a voter of the current membership. */
     private boolean changing;
@@ -95,7 +97,7 @@ final class Leader extends Role {
 
     /** Whether a read can be served at the commit index without asking a quorum. */
     boolean useLease() {
-        boolean valid = hasCommittedInTerm() && lease.use();
+        boolean valid = hasCommittedInTerm() && lease.tryUse();
         work |= lease.wantsRenewal();
         return valid;
     }
@@ -119,7 +121,7 @@ final class Leader extends Role {
 
     @Override
     void reportGauges(GaugeSink gauges) {
-        gauges.add("reads_unplaced", reads.waiting());
+        gauges.add("reads_unplaced", reads.pendingCount());
         replication.reportGauges(gauges);
     }
 
@@ -133,7 +135,10 @@ final class Leader extends Role {
                 : Supporters.heartbeats(replication, raft().replicas());
     }
 
-    /** The quorum check pauses while the supporters are a quorum, and then starts with a whole timeout. */
+    /**
+     * Pauses CheckQuorum while the {@link Support supporting} members form a quorum. When they no longer do, restarts
+     * it with a full timeout.
+     */
     void onLiveness(long nowNs) {
         boolean before = supported;
         supported = Supporters.areQuorum(replication, raft().replicas());
@@ -170,18 +175,18 @@ final class Leader extends Role {
         if (input instanceof LocalInput.Propose propose) {
             propose(propose.block());
         } else if (input instanceof LocalInput.HeartbeatDue) {
-            replication.heartbeats(reads.pendingSequence(), !hasNothingPending());
+            replication.sendHeartbeats(reads.pendingSequence(), !hasNothingPending());
         } else if (input instanceof LocalInput.CommitDue) {
             if (canAskOthers() && raft().nowNs() - reads.waitingSinceNs() >= READ_TIMEOUT_NS) {
                 readVoters.askOthers(reads.sequence());
             }
             replication.sendCommitIndex(reads.pendingSequence());
         } else if (input instanceof LocalInput.RangeRead read) {
-            replication.rangeRead(read);
+            replication.onRangeRead(read);
         } else if (input instanceof LocalInput.Unreachable unreachable) {
             Progress progress = replication.progress(unreachable.replicaId());
             if (progress != null) {
-                progress.unreachable();
+                progress.onUnreachable();
                 readVoters.onUnreachable(progress.id());
             }
         } else if (input instanceof LocalInput.MatchDue) {
@@ -193,9 +198,9 @@ final class Leader extends Role {
         } else if (input instanceof LocalInput.Reconfigure reconfigure) {
             append(change.begin(reconfigure));
         } else if (input instanceof LocalInput.StoresKnown known) {
-            append(change.stores(known.stores()));
+            append(change.entryForStores(known.stores()));
         } else if (input instanceof LocalInput.SetFeatures set) {
-            append(change.features(set.features()));
+            append(change.entryForFeatures(set.features()));
         } else if (input instanceof LocalInput.Resume resume) {
             quorumDeadlineNs = raft().nowNs() + raft().config().electionTimeoutNs();
             replication.resume(resume.suspendedNs());
@@ -230,11 +235,11 @@ final class Leader extends Role {
             return;
         }
         progress.noteRestoring(message.matchIndex(), message.restoring());
-        if (progress.acknowledged(message.matchIndex(), log.firstIndex())) {
+        if (progress.onAcknowledged(message.matchIndex(), log.firstIndex())) {
             commitCheckDue = true;
             progress.onProgress(raft().nowNs());
             if (progress.match() >= log.commit()) {
-                progress.inSync(raft().nowNs());
+                progress.markInSync(raft().nowNs());
             }
         }
         noteCaughtUp(progress);
@@ -271,12 +276,12 @@ final class Leader extends Role {
 
     @Override
     void onReplicate(Replicate message) {
-        throw twoLeaders(message.from());
+        throw twoLeadersError(message.from());
     }
 
     @Override
     void onHeartbeat(Heartbeat message) {
-        throw twoLeaders(message.from());
+        throw twoLeadersError(message.from());
     }
 
     /** Recomputes the commit index and the pending read quorums under the new membership. */
@@ -294,7 +299,7 @@ final class Leader extends Role {
 
     @Override
     void onSnapshotOffer(SnapshotOffer message) {
-        throw twoLeaders(message.from());
+        throw twoLeadersError(message.from());
     }
 
     @Override
@@ -323,21 +328,21 @@ final class Leader extends Role {
         }
         if ((reads.hasGathered() || lease.wantsRenewal()) && hasCommittedInTerm()) {
             boolean hasMany = reads.gatheredCallers() >= MANY_READS;
-            long sequence = reads.begin(log.commit());
+            long sequence = reads.beginRound(log.commit());
             raft().observer().onReadRound(sequence);
-            readVoters.ask(sequence, hasMany || lease.wantsRenewal());
+            readVoters.beginRound(sequence, hasMany || lease.wantsRenewal());
             if (lease.wantsRenewal()) {
                 lease.onRenewalSent(sequence);
             }
         }
-        lease.countAnswers();
+        lease.extendIfConfirmed();
         if (reads.pendingSequence() != 0 || readVoters.isComparing()) {
-            long confirmed = replication.readsAnswered(reads.sequence());
+            long confirmed = replication.confirmedReadRound(reads.sequence());
             readVoters.onConfirmed(confirmed);
             reads.confirm(confirmed);
         }
         replication.send();
-        pushTransfer();
+        sendTimeoutNowIfReady();
     }
 
     /** Whether a read on another replica may be waiting for the commit index. */
@@ -388,7 +393,7 @@ final class Leader extends Role {
      * Figure 3.7).
      */
     private void commitByCounting() {
-        long index = replication.reachedByQuorum();
+        long index = replication.quorumMatchIndex();
         if (index > log.commit() && log.termAt(index) == raft().term()) {
             log.commitTo(index);
             replication.updateCommittedMembers();
@@ -420,7 +425,7 @@ final class Leader extends Role {
     }
 
     private void append(EntryBlock block) {
-        Supporters.creditPulses(replication, log.lastIndex(), raft().nowNs());
+        Supporters.markActiveByPulses(replication, log.lastIndex(), raft().nowNs());
         log.append(block);
         raft().followMembership();
         work = true;
@@ -443,7 +448,7 @@ final class Leader extends Role {
     }
 
     /** Sends TimeoutNow once the transfer target has the whole log (thesis §3.10). */
-    private void pushTransfer() {
+    private void sendTimeoutNowIfReady() {
         Progress target = raft().timeoutNowSent ? null : replication.progress(raft().transferTarget());
         if (target != null && target.match() == log.lastIndex()) {
             raft().timeoutNowSent = true;
@@ -454,9 +459,9 @@ final class Leader extends Role {
         }
     }
 
-    private ProtocolError twoLeaders(long other) {
+    private ProtocolError twoLeadersError(long other) {
         return new ProtocolError(
-                raft().name() + " is the leader of term " + raft().term() + ", but so is replica " + other);
+                raft().logPrefix() + " is the leader of term " + raft().term() + ", but so is replica " + other);
     }
 
     @Override

@@ -27,11 +27,11 @@ final class LeaderLease {
     private boolean held;
     private long heldSinceNs;
     private boolean renewalWanted;
-    /** The round that renews the lease; 0 for none. */
+    /** The sequence number of the ReadIndex round that renews the lease; 0 for none. */
     private long round;
 
     private long roundSentNs;
-    /** By position: whether the member knew the lease duration before that round was sent. */
+    /** For each member, by position: whether it knew the lease duration before the renewal round was sent. */
     private boolean[] informed = {};
 
     LeaderLease(Raft raft, Replication replication) {
@@ -40,7 +40,7 @@ final class LeaderLease {
     }
 
     /** Returns whether the lease is valid now, and requests a renewal once half of it has passed. */
-    boolean use() {
+    boolean tryUse() {
         long durationNs = LeaseClock.durationNs(raft.membership());
         if (disabled
                 || durationNs == 0
@@ -57,7 +57,7 @@ final class LeaderLease {
         return renewalWanted;
     }
 
-    /** A round that asks all voters is about to be sent. */
+    /** Called just before a ReadIndex round is sent to all voters. */
     void onRenewalSent(long sequence) {
         renewalWanted = false;
         round = sequence;
@@ -75,7 +75,7 @@ final class LeaderLease {
     }
 
     /** Extends the lease if a quorum has answered the renewal. */
-    void countAnswers() {
+    void extendIfConfirmed() {
         if (round == 0) {
             return;
         }
@@ -85,7 +85,7 @@ final class LeaderLease {
             Progress progress = replication.progress(replicas.idAt(i));
             answered[i] = informed[i] && (progress == null || progress.readAnswered() >= round);
         }
-        if (Quorum.active(answered, replicas.incoming(), replicas.outgoing())) {
+        if (Quorum.isQuorumActive(answered, replicas.incoming(), replicas.outgoing())) {
             held = true;
             heldSinceNs = roundSentNs;
             round = 0;

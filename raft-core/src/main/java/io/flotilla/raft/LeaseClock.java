@@ -3,15 +3,16 @@ package io.flotilla.raft;
 import io.flotilla.model.Membership;
 
 /**
- * Real monotonic time for leases, and the voter's side of a lease: after it hears a leader, and after a restart, it
- * does not vote for the lease duration. Protocol time cannot be used, because it stops while the worker stalls.
+ * Provides real monotonic time for leases, and enforces the voter's side of a lease. A voter does not vote for the
+ * lease duration after it hears from a leader or restarts. Protocol time cannot be used, because it stops while the
+ * worker stalls.
  */
 final class LeaseClock {
     private boolean started;
     private long nowNs;
     private long leaderHeardNs;
 
-    /** Sets the time. It must have been read after the input that follows was received. */
+    /** Sets the time for the next input. The caller must read the clock after receiving that input. */
     void observe(long realNs) {
         nowNs = realNs;
         if (!started) {

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  * one.
  */
 final class MembershipChange {
-    /** A handover blocks proposals for up to an election timeout, so it is repeated only after this many. */
+    /**
+     * The number of election timeouts between leadership transfers. Each attempt blocks proposals for up to one
+     * timeout.
+     */
     private static final int HANDOVER_PERIOD_TIMEOUTS = 5;
 
     private final Raft raft;
@@ -68,7 +71,7 @@ final class MembershipChange {
      * now.
      */
     @Nullable
-    Membership stores(KnownStores known) {
+    Membership entryForStores(KnownStores known) {
         Membership now = raft.membership();
         if (now.isJoint() || !isSettled()) {
             return null;
@@ -79,7 +82,7 @@ final class MembershipChange {
 
     /** Returns the entry that sets the group's features, or null if it cannot be appended now or changes nothing. */
     @Nullable
-    Membership features(GroupFeatures features) {
+    Membership entryForFeatures(GroupFeatures features) {
         Membership now = raft.membership();
         boolean possible = isSettled() && !now.isJoint() && raft.transferTarget() == 0;
         return possible && !features.equals(now.features()) ? now.withFeatures(features) : null;
@@ -93,7 +96,7 @@ final class MembershipChange {
             return null;
         }
         if (!now.isJoint()) {
-            return isReady(now) ? Reconfiguration.enterJoint(now) : null;
+            return canEnterJoint(now) ? Reconfiguration.enterJoint(now) : null;
         }
         if (now.voters().containsKey(raft.selfId())) {
             return Reconfiguration.finish(now);
@@ -141,7 +144,7 @@ final class MembershipChange {
      * Whether the joint entry can be expected to commit: the learners to be promoted have caught up, and a majority of
      * the new voters responds. Otherwise the change could neither finish nor be reverted.
      */
-    private boolean isReady(Membership now) {
+    private boolean canEnterJoint(Membership now) {
         int voters = 0;
         int present = 0;
         boolean anyFullReplica = false;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class MembershipLog {
-    /** Ascending by index. An array of one for nearly every group. */
+    /** Ordered by index. Nearly every group has only one entry. */
     private List<MembershipEntry> entries;
 
     /** The membership of the newest entry, cached because every message reads it. */
@@ -116,7 +116,7 @@ final class MembershipLog {
     /**
      * Whether the removal of {@code replicaId} is committed. Other unknown replicas are not considered removed: they
      * may have joined while this replica was down, and may need its vote. A replica with no membership entry yet knows
-     * only its inviter, so it considers none removed.
+     * only the leader that invited it, so it considers no replica removed.
      */
     boolean isRemoved(long replicaId, long commit) {
         int first = committedAt(commit);

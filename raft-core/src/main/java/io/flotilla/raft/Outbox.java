@@ -18,7 +18,8 @@ import java.util.ArrayList;
  */
 final class Outbox {
     /**
-     * More held messages than this mean a stalled store. The oldest are then dropped, as if the network had lost them.
+     * The limit on held messages, reached only if the store stalls. The oldest messages are then dropped, as if the
+     * network had lost them.
      */
     private static final int MAX_HELD = 4096;
 
@@ -64,7 +65,7 @@ final class Outbox {
     }
 
     /** The number of messages that wait for a write. */
-    int held() {
+    int heldCount() {
         return heldForTerm.size() + heldForWrite.size();
     }
 
@@ -87,8 +88,8 @@ final class Outbox {
         release(heldForWrite, term);
         for (int i = 0; i < unflushed.size(); i++) {
             Message.AfterPersist message = unflushed.get(i);
-            boolean aboutTerm = isAboutTerm(message);
-            long write = aboutTerm ? durability.hardStateWrite() : durability.newest();
+            boolean aboutTerm = revealsOnlyTerm(message);
+            long write = aboutTerm ? durability.hardStateWrite() : durability.newestWriteId();
             if (durability.isDurable(write)) {
                 update.messages.add(message);
             } else {
@@ -120,7 +121,7 @@ final class Outbox {
     }
 
     /** True if the message reveals only the sender's term; false if it reveals a vote or log entries. */
-    private static boolean isAboutTerm(Message.AfterPersist message) {
+    private static boolean revealsOnlyTerm(Message.AfterPersist message) {
         if (message instanceof ReplicateAck || message instanceof Message.RequestVote) {
             return false;
         }

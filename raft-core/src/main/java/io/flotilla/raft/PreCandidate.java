@@ -28,12 +28,12 @@ final class PreCandidate extends Contender {
                 raft.election().sendPreVote(replicas.idAt(i));
             }
         }
-        decide(tally().count(raft.selfId(), true));
+        onVoteResult(tally().count(raft.selfId(), true));
     }
 
     /**
-     * Gives up this pre-vote for that of a peer with a lower id. Two pre-candidates that grant each other's requests would
-     * both become candidates, and split the vote.
+     * Abandons this pre-vote in favour of a peer with a lower id. Two pre-candidates that grant each other's requests
+     * would both become candidates, and split the vote.
      *
      * <p>Safety: this is the same as losing the grants. Liveness: no request is refused, and the next timeout starts a
      * new pre-vote.
@@ -48,10 +48,10 @@ final class PreCandidate extends Contender {
             raft().ignore(message, "pre-vote is for another term");
             return;
         }
-        decide(tally().count(message.from(), message.granted()));
+        onVoteResult(tally().count(message.from(), message.granted()));
     }
 
-    private void decide(VoteResult result) {
+    private void onVoteResult(VoteResult result) {
         switch (result) {
             case WON -> {
                 if (!withdrawn) {

@@ -34,41 +34,49 @@ final class Progress {
     private boolean restoring;
     /** The next index to send. In PROBE, the probe tests the entry before it. */
     private long next;
-    /** In PROBE and SNAPSHOT: a message is out and its answer is awaited. */
+    /** In PROBE and SNAPSHOT: whether sending is paused until the message in flight is answered. */
     private boolean paused;
-    /** In PROBE and SNAPSHOT: a heartbeat round began since the last message, so its answer may end the pause. */
+    /**
+     * In PROBE and SNAPSHOT: whether a heartbeat round has begun since the last probe. If so, a heartbeat response may
+     * end the pause.
+     */
     private boolean mayResume;
-    /** Acknowledged something since the last heartbeat round. */
+    /** Whether the member has acknowledged entries since the last heartbeat round. */
     private boolean progressed;
-    /** Answered something since the last heartbeat round. */
+    /** Whether the member has responded since the last heartbeat round. */
     private boolean answered;
-    /** Heartbeat rounds answered in a row without progress of a non-empty window. */
+    /**
+     * The number of consecutive heartbeat rounds that the member answered without acknowledging any entry in flight.
+     */
     private int idleRounds;
     /** The highest commit index that the member can learn from the messages sent to it. */
     private long sentCommit;
-    /** Highest ReadIndex round answered. */
+    /** The highest ReadIndex round that the member has answered. */
     private long readAnswered;
-    /** Whether the member has ever caught up, last at {@link #caughtUpAtNs}. */
+    /** Whether the member has ever caught up. If so, {@link #caughtUpAtNs} is the most recent time. */
     private boolean caughtUp;
 
     private long caughtUpAtNs;
     /** When the member last responded in this term. */
     private long heardAtNs;
 
-    /** When it was last seen to keep up with the log. A new leader assumes that every member does. */
+    /** When the member was last seen to keep up with the log. A new leader assumes that every member does. */
     private long inSyncAtNs;
 
     private Liveness liveness = Liveness.HEARTBEATS;
 
     private boolean hasAnswered;
 
-    /** Heartbeats without a response. Counted, because the answer to one says nothing about the commit index in the next. */
+    /**
+     * The number of unanswered heartbeats. A flag is not enough: a response to one heartbeat does not confirm the
+     * commit index sent in the next.
+     */
     private short heartbeatsPending;
 
-    /** Heartbeat rounds since the member last responded. */
+    /** The number of heartbeat rounds since the member last responded. */
     private byte unansweredRounds;
 
-    /** Highest ReadIndex round that it was asked for. */
+    /** The highest ReadIndex round sent to the member. */
     private long readAsked;
 
     /** When the member last had no response outstanding, made progress, or asked for heartbeats. */
@@ -122,7 +130,7 @@ final class Progress {
         }
     }
 
-    /** Whether it has answered in this term. */
+    /** Whether the member has answered in this term. */
     boolean hasAnswered() {
         return hasAnswered;
     }
@@ -131,7 +139,7 @@ final class Progress {
         return heardAtNs - sinceNs >= 0 || isAliveByPulses(lastIndex);
     }
 
-    /** Whether it has neither answered nor asked for heartbeats since then. */
+    /** Whether the member has neither answered nor asked for heartbeats since {@code sinceNs}. */
     boolean isSilentSince(long sinceNs, long lastIndex) {
         return !wasHeardSince(sinceNs, lastIndex) && progressAtNs - sinceNs < 0;
     }
@@ -142,33 +150,34 @@ final class Progress {
         return liveness;
     }
 
-    /** @param aliveNs when its pulses last showed that it was alive */
+    /** @param aliveNs when a pulse (host-level heartbeat) last showed that the member was alive */
     void setLiveness(Liveness next, long lastIndex, long aliveNs) {
-        creditPulses(lastIndex, aliveNs);
-        boolean hasReturned = liveness == Liveness.LOST && next != Liveness.LOST; // it gets a whole timeout to answer
+        markActiveByPulses(lastIndex, aliveNs);
+        // A member that has returned gets a full timeout to answer.
+        boolean hasReturned = liveness == Liveness.LOST && next != Liveness.LOST;
         if (next == Liveness.PULSES || next == Liveness.HEARTBEATS || hasReturned) {
             progressAtNs = aliveNs;
         }
         if (next != Liveness.PULSES) {
-            heartbeatsPending = 0; // the next round replaces those that were lost
+            heartbeatsPending = 0; // the next round replaces the lost heartbeats
         }
         if (next == Liveness.LOST && liveness != next) {
-            unreachable(); // so that appends are not sent in vain
+            onUnreachable(); // stops appends, which would be lost
         }
         liveness = next;
     }
 
-    private boolean owesAnswer(long lastIndex) {
+    private boolean hasOutstandingResponse(long lastIndex) {
         return match < lastIndex || heartbeatsPending > 0 || readAnswered < readAsked;
     }
 
-    /** Whether no response is expected, because the member supports this leader and has answered everything. */
+    /** Whether the member is tracked by pulses (see {@link Support}) and has no response outstanding. */
     private boolean isAliveByPulses(long lastIndex) {
-        return liveness == Liveness.PULSES && !owesAnswer(lastIndex);
+        return liveness == Liveness.PULSES && !hasOutstandingResponse(lastIndex);
     }
 
-    /** Counts the member as active until now, if only its pulses are expected. Call before sending it a request. */
-    void creditPulses(long lastIndex, long nowNs) {
+    /** Marks the member as active now if {@link #isAliveByPulses} holds. Call before sending the member a request. */
+    void markActiveByPulses(long lastIndex, long nowNs) {
         if (isAliveByPulses(lastIndex)) {
             heardAtNs = nowNs;
             inSyncAtNs = nowNs;
@@ -177,22 +186,25 @@ final class Progress {
     }
 
     /**
-     * Since when a response is outstanding. {@code Long.MAX_VALUE} unless the member supports this leader, is in
-     * REPLICATE, and owes one.
+     * When the leader began to wait for the member's response. Returns {@code Long.MAX_VALUE} unless the member is
+     * tracked by pulses, is in REPLICATE, and has a response outstanding.
      */
     long unansweredSinceNs(long lastIndex) {
-        return liveness == Liveness.PULSES && state == State.REPLICATE && owesAnswer(lastIndex)
+        return liveness == Liveness.PULSES && state == State.REPLICATE && hasOutstandingResponse(lastIndex)
                 ? progressAtNs
                 : Long.MAX_VALUE;
     }
 
-    /** Whether a broken connection cannot have lost anything. */
+    /**
+     * Whether a broken connection cannot have lost a message: the member is tracked by pulses, is in REPLICATE, and has
+     * answered everything.
+     */
     boolean isUpToDate(long lastIndex) {
         return isAliveByPulses(lastIndex) && state == State.REPLICATE;
     }
 
-    /** Whether only heartbeat rounds can bring it back to normal replication. */
-    boolean needsRounds() {
+    /** Whether the member needs heartbeat rounds to return to normal replication. */
+    boolean needsHeartbeatRounds() {
         return liveness != Liveness.PULSES || state == State.PROBE || state == State.SNAPSHOT || restoring;
     }
 
@@ -205,11 +217,11 @@ final class Progress {
         readAsked = Math.max(readAsked, readSequence);
     }
 
-    /** A heartbeat response says nothing about entries that are in flight. */
+    /** Records a heartbeat response, which does not acknowledge any entries in flight. */
     void onHeartbeatAnswered(long lastIndex, boolean readsPending, long nowNs) {
         heartbeatsPending = (short) Math.max(0, heartbeatsPending - 1);
         if (!readsPending) {
-            readAsked = 0; // others have confirmed the round, so it is not asked again
+            readAsked = 0; // other voters have confirmed the round, so this member is not asked again
         }
         if (match == lastIndex) {
             progressAtNs = nowNs;
@@ -222,18 +234,18 @@ final class Progress {
 
     // ---- replication ------------------------------------------------------------------------------------------------
 
-    /** The member has the leader's last index, as of the last heartbeat. */
+    /** Records that the member has all entries that the leader had at the last heartbeat. */
     void markCaughtUp(long nowNs) {
         caughtUp = true;
         caughtUpAtNs = nowNs;
         inSyncAtNs = nowNs;
     }
 
-    void inSync(long nowNs) {
+    void markInSync(long nowNs) {
         inSyncAtNs = nowNs;
     }
 
-    /** Discounts a time in which the member was not expected to answer. */
+    /** Moves the timestamps forward by {@code ns}, a period in which the member was not expected to answer. */
     void shiftTimers(long ns, long nowNs) {
         if (liveness == Liveness.HEARTBEATS) {
             heardAtNs = Math.min(heardAtNs + ns, nowNs);
@@ -250,19 +262,19 @@ final class Progress {
     }
 
     /** A probe was sent. Pauses until its response. */
-    void probed() {
+    void onProbeSent() {
         paused = true;
         mayResume = false;
     }
 
-    /** Entries up to {@code lastIndex} were sent. */
-    void sent(long lastIndex, int bytes) {
+    /** Records that entries up to {@code lastIndex} were sent. */
+    void onEntriesSent(long lastIndex, int bytes) {
         inflights.add(lastIndex, bytes);
         next = lastIndex + 1;
     }
 
-    /** Entries were requested from the log store. */
-    void reading() {
+    /** Records that entries were requested from the log store. */
+    void onEntriesRequested() {
         state = State.READING;
     }
 
@@ -273,12 +285,12 @@ final class Progress {
 
     void needsSnapshot() {
         state = State.SNAPSHOT;
-        probed();
+        onProbeSent();
         inflights.clear();
     }
 
     /** Records an acknowledgement up to {@code index}. Returns true if the match index advanced. */
-    boolean acknowledged(long index, long firstIndex) {
+    boolean onAcknowledged(long index, long firstIndex) {
         if (index < match) {
             return false;
         }
@@ -300,9 +312,9 @@ final class Progress {
     }
 
     /**
-     * Notes what an acknowledgement says about the state machine. Call before {@link #acknowledged}. Installing a
-     * snapshot always raises the index, and at one index the state machine can only finish restoring. So the result does
-     * not depend on the order in which acknowledgements arrive.
+     * Records an acknowledgement's "restoring a snapshot" flag. Call before {@link #onAcknowledged}. Installing a
+     * snapshot always raises the index, and at one index the state machine can only finish restoring. So the result
+     * does not depend on the order in which acknowledgements arrive.
      */
     void noteRestoring(long index, boolean flag) {
         if (index > match) {
@@ -327,7 +339,7 @@ final class Progress {
     }
 
     /** Probes again from {@code from}, without a pause. */
-    void probe(long from) {
+    void becomeProbe(long from) {
         state = State.PROBE;
         next = Math.max(from, match + 1);
         paused = false;
@@ -336,17 +348,17 @@ final class Progress {
     }
 
     /** Messages were lost. Probes again once the member answers the next heartbeat. */
-    void unreachable() {
+    void onUnreachable() {
         if (state == State.REPLICATE || state == State.READING) {
-            probe(match + 1);
+            becomeProbe(match + 1);
             paused = true;
             mayResume = false;
         }
     }
 
     /**
-     * Starts a heartbeat round. If the member answers two rounds but acknowledges none of the entries in flight, those
-     * were lost.
+     * Starts a heartbeat round. If the member answers two rounds but acknowledges none of the entries in flight, the
+     * entries count as lost.
      */
     void beginRound() {
         mayResume = true;
@@ -354,7 +366,7 @@ final class Progress {
         if (state != State.REPLICATE || inflights.isEmpty() || progressed || !answered) {
             idleRounds = 0;
         } else if (++idleRounds == 2) {
-            probe(match + 1);
+            becomeProbe(match + 1);
         }
         progressed = false;
         answered = false;

@@ -19,14 +19,14 @@ final class Quorum {
      * @param values by position
      * @param scratch at least as long as the larger configuration; overwritten
      */
-    static long reached(long[] values, int[] incoming, int[] outgoing, long[] scratch) {
-        return Math.min(reachedBy(values, incoming, scratch), reachedBy(values, outgoing, scratch));
+    static long quorumValue(long[] values, int[] incoming, int[] outgoing, long[] scratch) {
+        return Math.min(majorityValue(values, incoming, scratch), majorityValue(values, outgoing, scratch));
     }
 
     /** An election is won if it is won in both configurations, and lost if it is lost in either. */
-    static VoteResult votes(Vote[] votes, int[] incoming, int[] outgoing) {
-        VoteResult first = votesOf(votes, incoming);
-        VoteResult second = votesOf(votes, outgoing);
+    static VoteResult voteResult(Vote[] votes, int[] incoming, int[] outgoing) {
+        VoteResult first = majorityVoteResult(votes, incoming);
+        VoteResult second = majorityVoteResult(votes, outgoing);
         if (first == VoteResult.LOST || second == VoteResult.LOST) {
             return VoteResult.LOST;
         }
@@ -34,11 +34,11 @@ final class Quorum {
     }
 
     /** True if a majority of each configuration is marked active (thesis §6.2). */
-    static boolean active(boolean[] active, int[] incoming, int[] outgoing) {
-        return activeOf(active, incoming) && activeOf(active, outgoing);
+    static boolean isQuorumActive(boolean[] active, int[] incoming, int[] outgoing) {
+        return isMajorityActive(active, incoming) && isMajorityActive(active, outgoing);
     }
 
-    private static long reachedBy(long[] values, int[] positions, long[] scratch) {
+    private static long majorityValue(long[] values, int[] positions, long[] scratch) {
         int size = positions.length;
         if (size == 0) {
             return Long.MAX_VALUE;
@@ -59,7 +59,7 @@ final class Quorum {
         sorted[i] = value;
     }
 
-    private static VoteResult votesOf(Vote[] votes, int[] positions) {
+    private static VoteResult majorityVoteResult(Vote[] votes, int[] positions) {
         int granted = 0;
         int refused = 0;
         for (int position : positions) {
@@ -75,7 +75,7 @@ final class Quorum {
         return positions.length - refused < majority(positions.length) ? VoteResult.LOST : VoteResult.PENDING;
     }
 
-    private static boolean activeOf(boolean[] active, int[] positions) {
+    private static boolean isMajorityActive(boolean[] active, int[] positions) {
         int count = 0;
         for (int position : positions) {
             if (active[position]) {

@@ -47,7 +47,8 @@ final class Raft {
     private Replicas replicas;
 
     /**
-     * The instance that {@link #replicas} was built for. That is shared between groups, so it may hold an equal copy.
+     * The membership instance for which {@link #replicas} was last looked up. Groups share {@code Replicas} objects, so
+     * {@code replicas.membership()} may be an equal but different instance.
      */
     private Membership indexed;
 
@@ -66,7 +67,7 @@ final class Raft {
     /** The time of the current step. */
     private long nowNs;
 
-    /** Created on demand, and dropped with its update while the replica is suspended. */
+    /** Created on demand. The outbox and its {@code Update} are freed while the replica is suspended. */
     private @Nullable Outbox outbox;
     /** The highest index that an update has released for applying. */
     private long applyTo;
@@ -102,7 +103,7 @@ final class Raft {
         if (refusal != null) {
             ignore(message, refusal);
         } else if (message instanceof Removed) {
-            update().leftByRepair |= Repair.isBetween(message.term(), term);
+            update().leftByRepair |= Repair.separatesTerms(message.term(), term);
             update().removed |= !update().leftByRepair;
         } else if (replicas.positionOf(message.from()) < 0 && !acceptsNonMember(message)) {
             ignore(message, "from a non-member");
@@ -120,8 +121,8 @@ final class Raft {
             if (!membership().learners().isEmpty()
                     && role.kind() == RoleKind.FOLLOWER
                     && passiveKind() == RoleKind.LEARNER) {
-                enter(passiveRole()); // the demotion of this voter has just been committed
-                announce();
+                enterRole(passiveRole()); // the demotion of this voter has just been committed
+                notifyLeadership();
             }
         }
     }
@@ -176,7 +177,7 @@ final class Raft {
         }
         if (durability.isHardStateChanged() || log.hasUnwritten()) {
             HardState hardState = durability.isHardStateChanged() ? new HardState(term, vote, log.commit()) : null;
-            long writeId = durability.issue();
+            long writeId = durability.issueWriteId();
             update().memberships = log.takeMemberships();
             update().write = new LogWrite(
                     config.key(),
@@ -197,16 +198,22 @@ final class Raft {
     }
 
     private void trimMemory() {
-        log.memory().trim(log.applied(), role.neededFrom(), config.cachedBytes(), log.applyTo(), config.waitingBytes());
+        log.memory()
+                .trim(
+                        log.applied(),
+                        role.neededFrom(),
+                        config.cachedBytes(),
+                        log.applyTo(),
+                        config.maxUnappliedBytes());
     }
 
     /** The state from which a new {@link RaftNode} can continue. */
-    InitialState restart() {
+    InitialState stateForRestart() {
         HardState hardState = new HardState(term, vote, log.commit());
         return new InitialState(
                 hardState,
                 log.copyTerms(),
-                durability.newest(),
+                durability.newestWriteId(),
                 log.memberships().entries(),
                 log.applied());
     }
@@ -222,12 +229,12 @@ final class Raft {
         }
         leaderId = leader;
         leaderHeardNs = nowNs;
-        enter(passiveRole());
+        enterRole(passiveRole());
         if (!waiting) {
             timer.restart(nowNs);
         }
-        timer.redraw();
-        announce();
+        timer.randomizeTimeout();
+        notifyLeadership();
     }
 
     /**
@@ -252,22 +259,22 @@ final class Raft {
 
     private void startCampaign(Role newRole) {
         leaderId = 0;
-        enter(newRole);
+        enterRole(newRole);
         timer.restart(nowNs);
-        timer.redraw();
-        announce();
+        timer.randomizeTimeout();
+        notifyLeadership();
     }
 
     /** Becomes the leader and appends a no-op entry, so that earlier entries can commit (thesis §3.6.2, §6.4). */
     void becomeLeader() {
         leaderId = config.key().replicaId();
         Leader leader = new Leader(this);
-        enter(leader);
-        announce();
+        enterRole(leader);
+        notifyLeadership();
         leader.appendEmpty();
     }
 
-    /** Votes, once in a term. */
+    /** Records this replica's vote. It may vote only once per term. */
     void voteFor(long candidate) {
         Invariants.check(vote == 0 || vote == candidate, "second vote in one term: first, second", vote, candidate);
         if (vote != candidate) {
@@ -281,7 +288,7 @@ final class Raft {
         if (leaderId != from) {
             Invariants.check(leaderId == 0, "two leaders in one term: known, heard", leaderId, from);
             leaderId = from;
-            announce();
+            notifyLeadership();
         }
         leaderHeardNs = nowNs;
         timer.restart(nowNs);
@@ -292,7 +299,7 @@ final class Raft {
         return leaderHeardNs;
     }
 
-    /** The leader is known to have been alive at that time, without a message of this group. */
+    /** Records that the leader was alive at {@code atNs}, as learned from its host and not from a Raft message. */
     void leaderWasAlive(long atNs) {
         leaderHeardNs = Math.max(leaderHeardNs, atNs);
         timer.restart(leaderHeardNs);
@@ -379,7 +386,7 @@ final class Raft {
 
     /** Frees the outbox, unless it holds messages. The update must be empty. */
     void dropOutbox() {
-        if (outbox != null && outbox.held() == 0) {
+        if (outbox != null && outbox.heldCount() == 0) {
             outbox = null;
         }
     }
@@ -464,21 +471,21 @@ final class Raft {
         left = replicas.self() < 0 && selfId() <= membership().highestReplicaId();
         if (role.kind() == RoleKind.FOLLOWER || role.kind() == RoleKind.LEARNER) {
             if (role.kind() != passiveKind()) {
-                enter(passiveRole());
-                announce();
+                enterRole(passiveRole());
+                notifyLeadership();
             }
         } else {
             role.onMembership();
         }
     }
 
-    /** When {@link LocalInput.Tick} is wanted. */
+    /** When the next {@link LocalInput.Tick} is due. */
     long deadlineNs() {
         return transfer == null ? role.deadlineNs() : Math.min(role.deadlineNs(), transfer.deadlineNs());
     }
 
     /** The prefix of log and error messages. */
-    String name() {
+    String logPrefix() {
         return config.key().toString();
     }
 
@@ -486,7 +493,10 @@ final class Raft {
         return passiveKind() == RoleKind.LEARNER ? new Learner(this) : new Follower(this);
     }
 
-    /** A learner that the group may still need as a leader is a follower. */
+    /**
+     * The role of this replica when it neither leads nor campaigns. A learner acts as a follower while the group may
+     * still need it as a leader.
+     */
     private RoleKind passiveKind() {
         return membership().learners().containsKey(selfId())
                         && !log.memberships().mayLead(selfId(), log.commit())
@@ -506,8 +516,8 @@ final class Raft {
 
     /**
      * Whether to process a message from a non-member. A sender whose removal is committed gets a removal notice
-     * instead. Any other may have joined while this replica was down, and may need its vote or be the leader. It is
-     * accepted unless another leader is active.
+     * instead. Any other sender may have joined while this replica was down, and may need its vote or be the leader.
+     * Its message is accepted unless another leader is active.
      */
     private boolean acceptsNonMember(Message message) {
         if (log.memberships().isRemoved(message.from(), log.commit())) {
@@ -533,8 +543,8 @@ final class Raft {
     }
 
     /**
-     * Replies to a stale leader with the current term. It then steps down, which lets a replica with a higher term
-     * rejoin (etcd raft d4471b2).
+     * Replies to a stale leader with the current term. That leader then steps down, which lets a replica with a higher
+     * term rejoin (etcd raft d4471b2).
      */
     private void onEarlierTerm(Message message) {
         if (message instanceof Replicate || message instanceof Heartbeat) {
@@ -545,7 +555,7 @@ final class Raft {
     }
 
     private void onDurable(long writeId) {
-        if (durability.report(writeId)) {
+        if (durability.markDurable(writeId)) {
             log.memory().markDurable(writeId);
             role.onDurable();
         }
@@ -567,12 +577,12 @@ final class Raft {
         durability.hardStateChanged();
     }
 
-    private void enter(Role newRole) {
+    private void enterRole(Role newRole) {
         role.leave();
         role = newRole;
     }
 
-    private void announce() {
+    private void notifyLeadership() {
         update().leadershipChanged = true;
         observer.onLeadership(role.kind(), term, leaderId);
         Transfer pending = transfer;

@@ -30,7 +30,7 @@ public record RaftConfig(
     private static final long WAITING_PER_CACHED = 16;
     private static final long MIN_WAITING_BYTES = 4096;
 
-    /** For a replica that may lead. */
+    /** Creates the settings for a replica that may lead. */
     public RaftConfig(
             ReplicaKey key,
             long groupUid,
@@ -54,8 +54,10 @@ public record RaftConfig(
                 true);
     }
 
-    /** The limit on unapplied blocks in memory. A state machine that lags further reads the rest from the store. */
-    long waitingBytes() {
+    /**
+     * The byte limit on unapplied blocks in memory. A state machine that lags further reads the rest from the store.
+     */
+    long maxUnappliedBytes() {
         return Math.max(MIN_WAITING_BYTES, WAITING_PER_CACHED * cachedBytes);
     }
 }

@@ -26,13 +26,13 @@ final class RaftLog {
     private final TermRuns terms;
     private final InMemoryLog memory;
     private final MembershipLog memberships;
-    /** The memberships changed since they were last handed to a write. */
+    /** Whether the memberships changed since they were last handed to a write. */
     private boolean membershipsChanged;
 
     private long commit;
-    /** What the state machine has reported as applied. */
+    /** The last index that the state machine has reported as applied. */
     private long applied;
-    /** Compaction asked for and not yet handed to a write; 0 for none. */
+    /** The index of a requested compaction that no write includes yet; 0 for none. */
     private long compactTo;
 
     /**
@@ -95,7 +95,7 @@ final class RaftLog {
         return applied;
     }
 
-    /** Everything up to here may be applied. */
+    /** The highest index that may be applied. */
     long applyTo() {
         return Math.min(commit, memory.durableIndex());
     }
@@ -117,10 +117,10 @@ final class RaftLog {
     }
 
     /**
-     * Whether entry {@code (index, term)} is neither in this log nor below the commit index, so a snapshot that ends
-     * there is needed.
+     * Whether a snapshot that ends at entry {@code (index, term)} is needed: the entry is neither in this log nor below
+     * the commit index.
      */
-    boolean lacks(long index, long term) {
+    boolean needsSnapshotAt(long index, long term) {
         return index > commit && termAt(index) != term;
     }
 
@@ -164,7 +164,7 @@ final class RaftLog {
      * Appends a leader's blocks, whose preceding entry must match. Skips matching entries, and truncates only from the
      * first conflict (thesis §3.5).
      */
-    void accept(List<EntryBlock> blocks) {
+    void appendFromLeader(List<EntryBlock> blocks) {
         boolean appending = false;
         for (int i = 0; i < blocks.size(); i++) {
             EntryBlock block = blocks.get(i);
@@ -172,7 +172,7 @@ final class RaftLog {
                 append(block);
                 continue;
             }
-            long from = firstNew(block);
+            long from = firstUnmatchedIndex(block);
             if (from <= block.lastIndex()) {
                 replaceFrom(from, block);
                 appending = true;
@@ -181,7 +181,7 @@ final class RaftLog {
     }
 
     /** First index of {@code block} that this log lacks or has at another term; {@code block.lastIndex() + 1} for none. */
-    private long firstNew(EntryBlock block) {
+    private long firstUnmatchedIndex(EntryBlock block) {
         long low = Math.max(block.firstIndex(), commit + 1);
         if (low > block.lastIndex() || low > lastIndex() || termAt(low) != block.term()) {
             return low;
@@ -215,7 +215,7 @@ final class RaftLog {
         }
     }
 
-    /** Raises the commit index; a lower one changes nothing. */
+    /** Raises the commit index to {@code index}. Never lowers it. */
     void commitTo(long index) {
         if (index <= commit) {
             return;
@@ -224,7 +224,7 @@ final class RaftLog {
         commit = index;
     }
 
-    /** The state machine has applied up to {@code index}. */
+    /** Records that the state machine has applied up to {@code index}. */
     void appliedTo(long index) {
         Invariants.check(index <= applyTo(), "entries were applied too early", index, applyTo());
         applied = Math.max(applied, index);

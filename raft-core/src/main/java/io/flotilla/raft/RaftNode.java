@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftNode {
     private final Raft raft;
-    /** The update was given out and not cleared since. */
+    /** Whether the update has been returned to the caller and not yet cleared. */
     private boolean taken;
 
     /**
@@ -50,7 +50,7 @@ public final class RaftNode {
 
     /**
      * Handles a message for an earlier replica of this group on this host. If the sender was removed too, it gets a
-     * removal notice, because none of the members that it knows may be left to send one.
+     * removal notice, because all the members that the sender knows may be gone.
      */
     public void notifyIfRemoved(long from, long nowNs) {
         clearTaken();
@@ -87,7 +87,10 @@ public final class RaftNode {
         return raft.update();
     }
 
-    /** When a {@link LocalInput.Tick} is wanted; {@code Long.MAX_VALUE} for never. Cheap; may be early, never late. */
+    /**
+     * When the next {@link LocalInput.Tick} is due; {@code Long.MAX_VALUE} for never. Cheap to call. The result may be
+     * too early, but never too late.
+     */
     public long nextDeadlineNs() {
         return raft.deadlineNs();
     }
@@ -125,7 +128,7 @@ public final class RaftNode {
         return raft.log().memberships().committed(commitIndex());
     }
 
-    /** True if no change of the membership is under way, and the last one is known to be committed. */
+    /** Whether no membership change is in progress, and the newest membership is known to be committed. */
     public boolean isMembershipSettled() {
         return !raft.membership().isChanging() && membershipIndex() <= commitIndex();
     }
@@ -138,7 +141,10 @@ public final class RaftNode {
         return Reconfiguration.outcome(raft.membership());
     }
 
-    /** The membership that a change from {@code current}, which is not joint, to {@code target} would end with. */
+    /**
+     * The membership that would result from changing {@code current} to {@code target}. {@code current} must not be
+     * joint.
+     */
     public static Membership outcomeOf(Membership current, SortedMap<String, MemberSpec> target, KnownStores stores) {
         return Reconfiguration.outcome(Reconfiguration.begin(current, target, stores));
     }
@@ -161,7 +167,7 @@ public final class RaftNode {
         return raft.log().termAt(index);
     }
 
-    /** Index of the first entry of the log; one more than the last when it has none. */
+    /** The index of the log's first entry; {@code lastIndex() + 1} if the log is empty. */
     public long firstIndex() {
         return raft.log().firstIndex();
     }
@@ -171,7 +177,7 @@ public final class RaftNode {
         return raft.log().lastIndex();
     }
 
-    /** Last index that is durable here. */
+    /** The last index that is durable on this replica. */
     public long durableIndex() {
         return raft.log().durableIndex();
     }
@@ -181,14 +187,14 @@ public final class RaftNode {
         return raft.log().commit();
     }
 
-    /** Everything up to here may be applied: it is committed, and durable here. */
+    /** The highest index that may be applied: it is both committed and durable on this replica. */
     public long applyTo() {
         return raft.log().applyTo();
     }
 
     /** Whether a snapshot that ends at entry {@code (index, term)} is needed. If not, it must not replace the log. */
     public boolean lacks(long index, long term) {
-        return raft.log().lacks(index, term);
+        return raft.log().needsSnapshotAt(index, term);
     }
 
     /**
@@ -225,14 +231,16 @@ public final class RaftNode {
             raft.dropOutbox();
         }
         raft.role().shrink();
-        // Entries that were kept for a member that is down can be read from the log store again.
+        // Evict the entries cached for members that are down. They can be read from the log store again.
         raft.log()
                 .memory()
                 .trim(raft.log().applied(), Long.MAX_VALUE, 0, raft.log().applyTo(), Long.MAX_VALUE);
         raft.log().memory().shrink();
     }
 
-    /** The bytes of entries in memory. Unapplied ones count only on a follower: a leader's count as proposals. */
+    /**
+     * The size of the entries in memory. Excludes a leader's unapplied entries, which are accounted for as proposals.
+     */
     public long heldBytes() {
         InMemoryLog memory = raft.log().memory();
         boolean follows = leaderId() != 0 && role() != RoleKind.LEADER;
@@ -251,7 +259,9 @@ public final class RaftNode {
                 .trim(raft.log().applied(), Long.MAX_VALUE, 0, raft.log().applyTo(), 0);
     }
 
-    /** Whether this leader would change anything on learning that the member is unreachable. */
+    /**
+     * Whether this leader is streaming entries to the member, and so must be told if the member becomes unreachable.
+     */
     public boolean isStreamingTo(long member) {
         Progress progress =
                 raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
@@ -259,7 +269,10 @@ public final class RaftNode {
                 && (progress.state() == Progress.State.REPLICATE || progress.state() == Progress.State.READING);
     }
 
-    /** Whether a member supports this leader and has answered everything, so that a broken connection has lost nothing. */
+    /**
+     * Whether a member {@link Support supports} this leader and has answered everything, so that a broken connection
+     * has lost nothing.
+     */
     public boolean isUpToDate(long member) {
         Progress progress =
                 raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
@@ -271,7 +284,7 @@ public final class RaftNode {
         return raft.replicas().membership().features().leaseMs() > 0;
     }
 
-    /** Passes in real monotonic time, read after the next input was received. */
+    /** Sets the real monotonic time for the next input. Read the clock after receiving that input. */
     public void observeClock(long realNs) {
         raft.leaseClock().observe(realNs);
     }
@@ -309,7 +322,10 @@ public final class RaftNode {
         return raft.leaderId() != 0 && raft.log().termAt(raft.log().commit()) == raft.term();
     }
 
-    /** The number of this leader's uncommitted blocks. The engine batches proposals for longer while it is high. */
+    /**
+     * The number of this leader's uncommitted blocks. The engine batches proposals for longer while this number is
+     * high.
+     */
     public int uncommittedBlocks() {
         return raft.role() instanceof Leader
                 ? raft.log().memory().blocksAbove(raft.log().commit())
@@ -340,9 +356,10 @@ public final class RaftNode {
     }
 
     /**
-     * Collects blocks in memory that cover {@code [low, high)}, in order; the first may begin before low, the last may end after high.
+     * Collects blocks in memory that cover {@code [low, high)}, in order; the first may begin before low, the last may
+     * end after high.
      *
-     * @return false, and nothing added, if the range is not wholly in memory
+     * @return false if part of the range is not in memory; nothing is added then
      */
     public boolean collect(long low, long high, List<EntryBlock> into) {
         return raft.log().memory().collect(low, high, into);
@@ -369,9 +386,9 @@ public final class RaftNode {
         return raft.role() instanceof Leader leader ? leader.replication().successor(heardSinceNs) : 0;
     }
 
-    /** The state from which a new node can continue, once all writes of this one are durable. */
+    /** The state from which a new {@code RaftNode} can continue, once all of this node's writes are durable. */
     public InitialState restart() {
-        return raft.restart();
+        return raft.stateForRestart();
     }
 
     /** Describes why the replica makes no progress, such as which members do not respond; otherwise "ok". */
@@ -398,7 +415,7 @@ public final class RaftNode {
 
     /** Reports the messages, log bytes and reads that are pending here. These gauges drain when the work completes. */
     public void reportGauges(GaugeSink gauges) {
-        gauges.add("promises_held", raft.outbox().held());
+        gauges.add("promises_held", raft.outbox().heldCount());
         gauges.add("log_bytes", raft.log().memory().neededBytes());
         raft.role().reportGauges(gauges);
     }

@@ -17,7 +17,7 @@ final class ReadIndex {
     private final Raft raft;
     private long sequence;
     private int waiting;
-    /** Reads that are in no round yet. */
+    /** The reads that wait for the next round to start. */
     private List<Request> gathered = new ArrayList<>(2);
 
     private int gatheredCallers;
@@ -40,8 +40,8 @@ final class ReadIndex {
         gathered.add(request);
     }
 
-    /** Reads without an answer. */
-    int waiting() {
+    /** The number of pending reads. */
+    int pendingCount() {
         return waiting;
     }
 
@@ -58,14 +58,14 @@ final class ReadIndex {
      * Starts a round for the gathered reads, and returns its sequence number. The entry at {@code commit} must be of
      * this term.
      */
-    long begin(long commit) {
+    long beginRound(long commit) {
         rounds.addLast(new Round(++sequence, commit, raft.nowNs(), gathered));
         gathered = new ArrayList<>(2);
         gatheredCallers = 0;
         return sequence;
     }
 
-    /** Sequence of the newest round. */
+    /** The sequence number of the newest round. */
     long sequence() {
         return sequence;
     }
@@ -131,6 +131,6 @@ final class ReadIndex {
 
     private record Request(long asker, long readId) {}
 
-    /** Reads that share a sequence and an index. */
+    /** One quorum confirmation, with the reads that share its sequence number and read index. */
     private record Round(long sequence, long index, long begunNs, List<Request> requests) {}
 }

@@ -1,10 +1,10 @@
 package io.flotilla.raft;
 
 /**
- * Chooses the voters that a leader queries in a ReadIndex round: as few as form a quorum with it. It prefers the
- * lowest ids, which are the same for all groups led on a host, so their heartbeats are batched. If the preferred
- * voters are late, it queries others until they respond again. Voters that are repeatedly much faster become the
- * preferred ones.
+ * Chooses the voters that a leader queries in a ReadIndex round: just enough for a quorum, counting the leader. It
+ * prefers the lowest ids, which are the same for all groups led on a host, so their heartbeats are batched. If the
+ * preferred voters are late, it queries others until they respond again. Voters that are repeatedly much faster become
+ * the preferred ones.
  */
 final class ReadVoters {
     private static final boolean[] NONE = {};
@@ -23,11 +23,14 @@ final class ReadVoters {
 
     private final Raft raft;
     private final Replication replication;
-    /** Indexed by position in the membership, like the other arrays. */
+    /** The voters that are queried by default. Like the other arrays, it is indexed by position in the membership. */
     private boolean[] preferred;
     /** The voters that are queried now. */
     private boolean[] asked;
-    /** The round under comparison, until the preferred voters have answered it; 0 for none. */
+    /**
+     * The ReadIndex round that is used to compare latencies; 0 if there is none, or the preferred voters have answered
+     * it.
+     */
     private long compared;
 
     private long comparedAtNs;
@@ -47,7 +50,7 @@ final class ReadVoters {
     }
 
     /** Starts a round. If {@code all} is true, it queries all voters, and the fastest quorum confirms it. */
-    void ask(long sequence, boolean all) {
+    void beginRound(long sequence, boolean all) {
         if (all) {
             replication.askVoters(sequence, NONE);
         } else if (sequence % COMPARED_ONE_IN == 0) {
@@ -65,7 +68,7 @@ final class ReadVoters {
     private void askAll(long sequence, boolean isLate) {
         if (faster.length > 0) {
             asked = faster; // the preferred voters never answered the last comparison
-            lose();
+            onComparisonLost();
         }
         late = isLate;
         compared = sequence;
@@ -98,7 +101,7 @@ final class ReadVoters {
         }
         compared = 0;
         if (faster.length > 0 && tookNs > 2 * fasterNs + SLACK_NS) {
-            lose();
+            onComparisonLost();
         } else {
             lost = 0;
             asked = preferred;
@@ -106,7 +109,7 @@ final class ReadVoters {
         }
     }
 
-    private void lose() {
+    private void onComparisonLost() {
         if (++lost == MAX_LOST) {
             preferred = faster;
             asked = faster;

@@ -57,7 +57,10 @@ final class Reconfiguration {
         return Membership.of(members, new TreeSet<>(), highest).withFeatures(now.features());
     }
 
-    /** As a learner it would be invited with whatever store its host has by then, and could later vote under its old id. */
+    /**
+     * Whether the change demotes a member whose store incarnation is unknown. As a learner, the member could rejoin
+     * with a new, empty store, and later vote under its old id.
+     */
     private static boolean isDemotedWithoutStore(Member member, @Nullable MemberSpec spec, KnownStores stores) {
         return spec != null
                 && spec.role() == MemberRole.LEARNER
@@ -115,7 +118,7 @@ final class Reconfiguration {
         return Membership.of(members, new TreeSet<>(), joint.highestReplicaId()).withFeatures(joint.features());
     }
 
-    /** What {@code now} will be when its change is over. */
+    /** The membership that results when the change in progress in {@code now} completes. */
     static Membership outcome(Membership now) {
         return now.isChanging() ? finish(now.isJoint() ? now : enterJoint(now)) : now;
     }

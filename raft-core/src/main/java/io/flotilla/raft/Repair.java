@@ -16,8 +16,8 @@ public final class Repair {
     private Repair() {}
 
     /**
-     * The term of the repair entry that makes {@code replicaId} the only voter. {@code term} is the highest that it
-     * knows.
+     * The term of the repair entry that makes {@code replicaId} the only voter. {@code term} is the highest term that
+     * this replica knows.
      */
     public static long nextTerm(long term, long replicaId) {
         return (term / TERMS_PER_REPAIR + 1) * TERMS_PER_REPAIR + replicaId % REPLICAS * TERMS_PER_REPLICA;
@@ -27,7 +27,7 @@ public final class Repair {
      * Whether a repair separates two terms, so that a replica in one may lack entries committed in the other. Term 0
      * belongs to every history.
      */
-    static boolean isBetween(long term, long other) {
+    static boolean separatesTerms(long term, long other) {
         return term != 0 && other != 0 && historyOf(term) != historyOf(other);
     }
 

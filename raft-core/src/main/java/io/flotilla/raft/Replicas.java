@@ -22,7 +22,7 @@ final class Replicas {
     private final int[] incoming;
     /** Positions of the outgoing configuration; empty unless joint. */
     private final int[] outgoing;
-    /** Position of this replica, or -1 when it is no member. */
+    /** The position of this replica; -1 if it is not a member. */
     private final int self;
 
     private final boolean hasWitness;
@@ -55,12 +55,12 @@ final class Replicas {
         return ids[position];
     }
 
-    /** Position of a member; -1 if there is none of this id. */
+    /** The position of the member with this id; -1 if there is no such member. */
     int positionOf(long id) {
         return Math.max(Arrays.binarySearch(ids, id), -1);
     }
 
-    /** Position of this replica; -1 when it is no member. */
+    /** The position of this replica; -1 if it is not a member. */
     int self() {
         return self;
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class Replication {
     private final Raft raft;
     private final RaftLog log;
-    /** Nothing is sent to learners with a higher id. */
+    /** The highest replica id assigned by a committed membership. Nothing is sent to learners with a higher id. */
     private long maxCommittedReplicaId;
     /** The last index when the last heartbeats were sent. A member that has reached it counts as caught up. */
     private long lastIndexAtHeartbeat = Long.MAX_VALUE;
@@ -29,7 +29,7 @@ final class Replication {
     private long lastIndexRecordedNs;
     /** The current membership. The arrays below are indexed by position in it. */
     private Replicas replicas;
-    /** Null at this replica's position. */
+    /** Each member's progress; null at this replica's position. */
     private @Nullable Progress[] progresses = {};
 
     private long[] values = {};
@@ -47,7 +47,7 @@ final class Replication {
         log = raft.log();
         lastIndexRecordedNs = raft.nowNs();
         replicas = raft.replicas();
-        track();
+        initProgress();
         updateCommittedMembers();
     }
 
@@ -57,7 +57,7 @@ final class Replication {
         @Nullable Progress[] known = progresses;
         boolean[] heard = active;
         replicas = raft.replicas();
-        track();
+        initProgress();
         for (int i = 0; i < known.length; i++) {
             int position = replicas.positionOf(before.idAt(i));
             if (position >= 0 && isSameStore(before, replicas, before.idAt(i))) {
@@ -67,7 +67,10 @@ final class Replication {
         }
     }
 
-    /** What a learner acknowledged before its store was on record may have been acknowledged by another store. */
+    /**
+     * Whether a member's progress stays valid: its recorded store is unchanged, or it was a voter. If a learner's store
+     * was not recorded yet, its acknowledgements may have come from another store.
+     */
     private static boolean isSameStore(Replicas before, Replicas after, long id) {
         Member was = before.membership().members().get(id);
         Member is = after.membership().members().get(id);
@@ -86,7 +89,7 @@ final class Replication {
         return replicas.idAt(position) <= maxCommittedReplicaId || replicas.isVoter(position);
     }
 
-    private void track() {
+    private void initProgress() {
         int size = replicas.size();
         progresses = new @Nullable Progress[size];
         values = new long[size];
@@ -101,13 +104,13 @@ final class Replication {
         }
     }
 
-    /** By position in the membership; null at this replica's own. Read only. */
+    /** Each member's progress, by position in the membership; null at this replica's position. Do not modify. */
     @Nullable
     Progress[] progresses() {
         return progresses;
     }
 
-    /** The progress of a member; null for this replica and for no member. */
+    /** The progress of a member; null for this replica and for a non-member. */
     @Nullable
     Progress progress(long id) {
         int position = replicas.positionOf(id);
@@ -135,7 +138,7 @@ final class Replication {
     /** Marks a responding member as caught up if it has reached {@link #lastIndexAtHeartbeat}. */
     void noteCaughtUp(Progress progress) {
         if (raft.nowNs() - lastIndexRecordedNs > raft.config().electionTimeoutNs() / 2) {
-            recordLastIndex(); // supporting members get no heartbeats
+            recordLastIndex(); // members that are tracked by pulses get no heartbeats
         }
         if (progress.match() >= lastIndexAtHeartbeat) {
             progress.markCaughtUp(raft.nowNs());
@@ -159,12 +162,12 @@ final class Replication {
             Progress progress = progresses[i];
             active[i] |= progress != null && progress.liveness() == Support.Liveness.PULSES;
         }
-        boolean heard = Quorum.active(active, replicas.incoming(), replicas.outgoing());
+        boolean heard = Quorum.isQuorumActive(active, replicas.incoming(), replicas.outgoing());
         java.util.Arrays.fill(active, false);
         return heard;
     }
 
-    /** Only new answers count for check-quorum. */
+    /** Clears the members' active flags, so that only later responses count for CheckQuorum. */
     void resetActive() {
         java.util.Arrays.fill(active, false);
     }
@@ -179,22 +182,22 @@ final class Replication {
         }
     }
 
-    /** The highest index that is durable on a quorum; this replica's own counts when it is durable. */
-    long reachedByQuorum() {
+    /** The highest index that is durable on a quorum. The leader counts with its durable index, not its last index. */
+    long quorumMatchIndex() {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
             values[i] = progress == null ? log.durableIndex() : progress.match();
         }
-        return Quorum.reached(values, replicas.incoming(), replicas.outgoing(), scratch);
+        return Quorum.quorumValue(values, replicas.incoming(), replicas.outgoing(), scratch);
     }
 
-    /** The newest ReadIndex round that a quorum has answered; {@code own} is this replica's. */
-    long readsAnswered(long own) {
+    /** The newest ReadIndex round that a quorum has answered. This replica counts with round {@code own}. */
+    long confirmedReadRound(long own) {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
             values[i] = progress == null ? own : progress.readAnswered();
         }
-        return Quorum.reached(values, replicas.incoming(), replicas.outgoing(), scratch);
+        return Quorum.quorumValue(values, replicas.incoming(), replicas.outgoing(), scratch);
     }
 
     /** Lowest index that is durable on every member. */
@@ -228,7 +231,7 @@ final class Replication {
         return best == null ? 0 : best.id();
     }
 
-    /** Tells every other member that all have the log up to {@code index}. */
+    /** Notifies the other members that every member has stored the log up to {@code index}. */
     void sendMinMatchIndex(long index) {
         for (Progress progress : progresses) {
             if (progress != null) {
@@ -285,19 +288,19 @@ final class Replication {
     }
 
     /** Sends a round of heartbeats: to all members, or only to those that need one. */
-    void heartbeats(long readSequence, boolean toAll) {
+    void sendHeartbeats(long readSequence, boolean toAll) {
         recordLastIndex();
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
-            if (progress != null && mayContact(i) && (toAll || progress.needsRounds())) {
+            if (progress != null && mayContact(i) && (toAll || progress.needsHeartbeatRounds())) {
                 progress.beginRound();
                 if (progress.match() == 0) {
                     invite(progress.id());
                 } else if (progress.isRestoring() && progress.match() >= log.firstIndex() - 1) {
-                    // An idle group would otherwise never get the acknowledgement that ends the restore.
-                    raft.outbox().send(message(progress, progress.match() + 1, List.of()));
+                    // Otherwise a member of an idle group would never report that its restore has ended.
+                    raft.outbox().send(newReplicate(progress, progress.match() + 1, List.of()));
                 }
-                heartbeat(progress, readSequence);
+                sendHeartbeat(progress, readSequence);
             }
         }
     }
@@ -322,7 +325,7 @@ final class Replication {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
             if (progress != null && replicas.isVoter(i) && (chosen.length == 0 || chosen[i])) {
-                heartbeat(progress, readSequence);
+                sendHeartbeat(progress, readSequence);
             }
         }
     }
@@ -339,7 +342,7 @@ final class Replication {
             members[i] = progresses[i] == null;
         }
         for (int i = 0; i < members.length; i++) {
-            if (Quorum.active(members, replicas.incoming(), replicas.outgoing())) {
+            if (Quorum.isQuorumActive(members, replicas.incoming(), replicas.outgoing())) {
                 break;
             }
             Progress progress = progresses[i];
@@ -351,7 +354,7 @@ final class Replication {
         return members;
     }
 
-    /** True if this replica and another one are a quorum. */
+    /** Whether this replica and the member {@code id} together form a quorum. */
     boolean isQuorumWith(long id) {
         int position = replicas.positionOf(id);
         if (position < 0 || replicas.self() < 0) {
@@ -360,7 +363,7 @@ final class Replication {
         boolean[] both = new boolean[progresses.length];
         both[position] = true;
         both[replicas.self()] = true;
-        return Quorum.active(both, replicas.incoming(), replicas.outgoing());
+        return Quorum.isQuorumActive(both, replicas.incoming(), replicas.outgoing());
     }
 
     /** True if all {@code members}, by position, have answered a ReadIndex round. */
@@ -378,7 +381,7 @@ final class Replication {
     void sendCommitIndex(long readSequence) {
         for (Progress progress : progresses) {
             if (progress != null && progress.sentCommit() < commitFor(progress)) {
-                heartbeat(progress, readSequence);
+                sendHeartbeat(progress, readSequence);
             }
         }
     }
@@ -391,7 +394,7 @@ final class Replication {
             return;
         }
         if (progress.state() != Progress.State.PROBE) {
-            progress.probe(progress.match() + 1);
+            progress.becomeProbe(progress.match() + 1);
             return;
         }
         long agreed = Math.min(
@@ -400,12 +403,12 @@ final class Replication {
         if (agreed < log.firstIndex() - 1) {
             progress.needsSnapshot();
         } else {
-            progress.probe(agreed + 1);
+            progress.becomeProbe(agreed + 1);
         }
     }
 
     /** Sends the entries that the store has read for a member. If they were compacted, the member needs a snapshot. */
-    void rangeRead(RangeRead read) {
+    void onRangeRead(RangeRead read) {
         Progress progress = progress(read.member());
         if (progress == null || progress.state() != Progress.State.READING || progress.next() != read.low()) {
             raft.ignore(read, "no follower is waiting for these entries");
@@ -417,14 +420,14 @@ final class Replication {
         }
         progress.onEntriesLoaded();
         if (read.blocks().isEmpty()) {
-            progress.unreachable();
+            progress.onUnreachable();
             return;
         }
         long high = Math.min(log.memory().firstIndex(), log.lastIndex() + 1);
         List<EntryBlock> blocks = new ArrayList<>();
         int bytes = 0;
         for (int i = 0; i < read.blocks().size(); i++) {
-            EntryBlock block = usable(read.blocks().get(i), read.low(), high);
+            EntryBlock block = checkedSlice(read.blocks().get(i), read.low(), high);
             if (block == null) {
                 continue;
             }
@@ -446,14 +449,14 @@ final class Replication {
     }
 
     /** The part of a stored block in {@code [low, high)}, or null. Throws if its term differs from this log's. */
-    private @Nullable EntryBlock usable(EntryBlock block, long low, long high) {
+    private @Nullable EntryBlock checkedSlice(EntryBlock block, long low, long high) {
         long from = Math.max(block.firstIndex(), low);
         long to = Math.min(block.lastIndex() + 1, high);
         if (from >= to) {
             return null;
         }
         if (log.termAt(from) != block.term() || log.termAt(to - 1) != block.term()) {
-            throw new ProtocolError(raft.name() + " the store returned " + block + ", the log has terms "
+            throw new ProtocolError(raft.logPrefix() + " the store returned " + block + ", the log has terms "
                     + log.termAt(from) + " and " + log.termAt(to - 1) + " at " + from + " and " + (to - 1));
         }
         return block.slice(from, to, raft.groupUid());
@@ -473,30 +476,30 @@ final class Replication {
     private void send(Progress progress) {
         if (progress.state() == Progress.State.PROBE) {
             if (!progress.isPaused()) {
-                probe(progress);
+                sendProbe(progress);
             }
             return;
         }
         if (progress.state() == Progress.State.SNAPSHOT && !progress.isPaused()) {
-            raft.outbox().send(message(progress, log.firstIndex(), List.of()));
+            raft.outbox().send(newReplicate(progress, log.firstIndex(), List.of()));
             raft.update().wantSnapshot(progress.id());
-            progress.probed();
+            progress.onProbeSent();
         }
         while (progress.state() == Progress.State.REPLICATE
                 && progress.next() <= sendLimit(progress)
                 && progress.inflights().hasCapacity()) {
-            // A partly compacted block stays in memory whole, but the term before it may no longer be known.
+            // A partly compacted block stays in memory in full, but the preceding entry's term may be unknown.
             if (progress.next() < log.memory().firstIndex() || progress.next() < log.firstIndex()) {
                 readOrRequireSnapshot(progress);
             } else {
-                cutFrom(progress.next());
+                cacheBlocksFrom(progress.next());
                 replicate(progress, cut, cutBytes);
             }
         }
     }
 
     /** Sends one probe at the next index, with entries if they are in memory. */
-    private void probe(Progress progress) {
+    private void sendProbe(Progress progress) {
         long next = progress.next();
         if (next < log.firstIndex()) {
             progress.needsSnapshot();
@@ -504,11 +507,11 @@ final class Replication {
         }
         List<EntryBlock> blocks = List.of();
         if (next <= log.lastIndex() && next >= log.memory().firstIndex()) {
-            cutFrom(next);
-            blocks = sendable(progress, cut);
+            cacheBlocksFrom(next);
+            blocks = sendableBlocks(progress, cut);
         }
-        raft.outbox().send(message(progress, next, blocks));
-        progress.probed();
+        raft.outbox().send(newReplicate(progress, next, blocks));
+        progress.onProbeSent();
     }
 
     private void readOrRequireSnapshot(Progress progress) {
@@ -516,7 +519,7 @@ final class Replication {
             progress.needsSnapshot();
             return;
         }
-        progress.reading();
+        progress.onEntriesRequested();
         int room = (int) Math.min(
                 Integer.MAX_VALUE,
                 raft.config().maxInflightBytes() - progress.inflights().bytes());
@@ -530,10 +533,10 @@ final class Replication {
     }
 
     private void replicate(Progress progress, List<EntryBlock> available, int bytes) {
-        List<EntryBlock> blocks = sendable(progress, available);
+        List<EntryBlock> blocks = sendableBlocks(progress, available);
         if (!blocks.isEmpty()) {
-            raft.outbox().send(message(progress, progress.next(), blocks));
-            progress.sent(blocks.get(blocks.size() - 1).lastIndex(), bytes);
+            raft.outbox().send(newReplicate(progress, progress.next(), blocks));
+            progress.onEntriesSent(blocks.get(blocks.size() - 1).lastIndex(), bytes);
         }
     }
 
@@ -541,13 +544,13 @@ final class Replication {
         return replicas.isWitness(progress.id()) ? WitnessFeed.limit(raft, this) : log.lastIndex();
     }
 
-    private List<EntryBlock> sendable(Progress progress, List<EntryBlock> blocks) {
+    private List<EntryBlock> sendableBlocks(Progress progress, List<EntryBlock> blocks) {
         return replicas.isWitness(progress.id())
-                ? WitnessFeed.strip(blocks, sendLimit(progress), raft.groupUid())
+                ? WitnessFeed.stripPayloads(blocks, sendLimit(progress), raft.groupUid())
                 : blocks;
     }
 
-    private Replicate message(Progress progress, long next, List<EntryBlock> blocks) {
+    private Replicate newReplicate(Progress progress, long next, List<EntryBlock> blocks) {
         long last = blocks.isEmpty() ? next - 1 : blocks.get(blocks.size() - 1).lastIndex();
         progress.sentCommit(Math.min(log.commit(), last));
         return new Replicate(
@@ -562,10 +565,10 @@ final class Replication {
                 blocks);
     }
 
-    private void heartbeat(Progress progress, long readSequence) {
+    private void sendHeartbeat(Progress progress, long readSequence) {
         long commit = commitFor(progress);
         progress.sentCommit(commit);
-        progress.creditPulses(log.lastIndex(), raft.nowNs());
+        progress.markActiveByPulses(log.lastIndex(), raft.nowNs());
         progress.onHeartbeatSent(readSequence);
         raft.outbox()
                 .send(new Heartbeat(
@@ -583,9 +586,9 @@ final class Replication {
         return Math.min(progress.match(), log.commit());
     }
 
-    private void cutFrom(long next) {
+    private void cacheBlocksFrom(long next) {
         if (cut.isEmpty() || cutFrom != next) {
-            cut = log.memory().from(next, raft.config().maxMessageBytes());
+            cut = log.memory().blocksFrom(next, raft.config().maxMessageBytes());
             cutFrom = next;
             cutBytes = 0;
             for (int i = 0; i < cut.size(); i++) {

@@ -32,7 +32,7 @@ abstract class Role {
 
     abstract RoleKind kind();
 
-    /** When {@link #onTick} is wanted; {@code Long.MAX_VALUE} for never. */
+    /** When the next {@link #onTick} is due; {@code Long.MAX_VALUE} for never. */
     abstract long deadlineNs();
 
     abstract void onTick();
@@ -84,8 +84,8 @@ abstract class Role {
     }
 
     /**
-     * Ignores an input for leaders. Only those that the engine does not give to every replica are reported to the
-     * observer.
+     * Ignores an input that only a leader handles. Notifies the observer, unless the engine sends this kind of input to
+     * every replica.
      */
     void onInput(LocalInput input) {
         if (input instanceof LocalInput.Propose || input instanceof LocalInput.RangeRead) {

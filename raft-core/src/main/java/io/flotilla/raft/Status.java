@@ -24,7 +24,9 @@ final class Status {
         if (raft.leaderId() == 0) {
             return "no known leader in term " + raft.term();
         }
-        return raft.log().applyTo() < raft.log().commit() ? "waiting for the log store: " + pointers(raft.log()) : "ok";
+        return raft.log().applyTo() < raft.log().commit()
+                ? "waiting for the log store: " + describeIndexes(raft.log())
+                : "ok";
     }
 
     private static String ofLeader(Raft raft, Leader leader, long nowNs) {
@@ -34,10 +36,11 @@ final class Status {
             add(text, "transferring leadership to replica " + raft.transferTarget());
         }
         if (log.commit() < log.lastIndex()) {
-            add(text, "waiting for a quorum: " + pointers(log));
+            add(text, "waiting for a quorum: " + describeIndexes(log));
         }
         Replicas replicas = raft.replicas();
-        if (!raft.membership().witnesses().isEmpty() && WitnessFeed.secondCopy(raft, leader.replication(), nowNs) < 0) {
+        if (!raft.membership().witnesses().isEmpty()
+                && WitnessFeed.highestIndexWithTwoCopies(raft, leader.replication(), nowNs) < 0) {
             add(text, "new data has a single copy, because no other full replica is keeping up");
         }
         for (int i = 0; i < replicas.size(); i++) {
@@ -68,7 +71,7 @@ final class Status {
         }
     }
 
-    private static String pointers(RaftLog log) {
+    private static String describeIndexes(RaftLog log) {
         return "commit " + log.commit() + ", durable " + log.durableIndex() + ", last " + log.lastIndex();
     }
 

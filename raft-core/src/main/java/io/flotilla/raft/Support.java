@@ -3,8 +3,9 @@ package io.flotilla.raft;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol's part in host liveness. A leader and a member that support each other exchange no periodic messages. The
- * engine watches the pulses of their hosts instead, and ends the support when those stop or the other side withdraws.
+ * The protocol's part in host liveness. A leader and a member "support" each other when they have agreed to exchange no
+ * periodic messages. The engine watches pulses (host-level heartbeats) instead, and ends the support when the pulses
+ * stop or the other side withdraws.
  *
  * <p>Safety argument. Support changes no term, vote, log or commit index, and sends nothing. It postpones a follower's
  * election and a leader's step-down, and makes a follower refuse votes; Raft is safe under any timing and message loss.
@@ -15,20 +16,22 @@ import org.jspecify.annotations.Nullable;
 public final class Support {
     /** How a leader knows that a member is alive. */
     public enum Liveness {
-        /** By its answers to regular heartbeats. */
+        /** The member answers regular heartbeats. */
         HEARTBEATS,
-        /** By the pulses of its host. */
+        /** The member's host sends pulses (host-level heartbeats). */
         PULSES,
-        /** It does not answer, or may have missed messages. It gets paced heartbeats until it answers one. */
+        /**
+         * The member does not answer, or may have missed messages. It gets rate-limited heartbeats until it answers.
+         */
         SILENT,
-        /** Its host sends no pulses. It gets paced heartbeats, whether it answers or not. */
+        /** The member's host sends no pulses. The member gets rate-limited heartbeats, whether it answers or not. */
         LOST
     }
 
     /** The heartbeats that a leader needs. */
     public enum Heartbeats {
         NONE,
-        /** No timer depends on them, so they may be delayed by pacing. */
+        /** Heartbeats that may be delayed by rate limiting, because no timer depends on them. */
         PACED,
         /** One round per heartbeat interval. */
         REGULAR
@@ -47,7 +50,7 @@ public final class Support {
         return raft.role().reliesOnPulses();
     }
 
-    /** When this follower last had a message of its leader, or last woke or stopped relying on pulses. */
+    /** When this follower last heard from its leader, woke up, or stopped relying on pulses. */
     public long leaderHeardNs() {
         return raft.leaderHeardNs();
     }
@@ -69,7 +72,10 @@ public final class Support {
 
     // ---- leaders ----------------------------------------------------------------------------------------------------
 
-    /** Returns null unless this replica leads and {@code member} is another member. */
+    /**
+     * How this leader knows that {@code member} is alive. Null unless this replica leads and {@code member} is another
+     * member.
+     */
     public @Nullable Liveness liveness(long member) {
         Progress progress = progress(member);
         return progress == null ? null : progress.liveness();
@@ -103,7 +109,10 @@ public final class Support {
                         raft.log().lastIndex());
     }
 
-    /** Since when a supporting member has owed an answer without making progress; {@code Long.MAX_VALUE} if it owes none. */
+    /**
+     * The time since which a supporting member has had a response outstanding and made no progress;
+     * {@code Long.MAX_VALUE} if no response is outstanding.
+     */
     public long unansweredSinceNs(long member) {
         Progress progress = progress(member);
         return progress == null
@@ -111,14 +120,14 @@ public final class Support {
                 : progress.unansweredSinceNs(raft.log().lastIndex());
     }
 
-    /** How many heartbeat rounds in a row none of their recipients has answered; 0 on other replicas. */
+    /** The number of consecutive heartbeat rounds that no recipient has answered; 0 if this replica does not lead. */
     public int unansweredRounds() {
         return raft.role() instanceof Leader leader
                 ? Supporters.unansweredRounds(leader.replication(), !leader.hasNothingPending())
                 : 0;
     }
 
-    /** Whether a member has not been heard since this leader's last heartbeat round to it. */
+    /** Whether a member has not responded since this leader last sent it a heartbeat round. */
     public boolean hasUnansweredRound(long member) {
         Progress progress = progress(member);
         return progress != null && progress.unansweredRounds() > 0;

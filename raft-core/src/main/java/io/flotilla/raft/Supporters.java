@@ -21,15 +21,15 @@ final class Supporters {
             Progress progress = progresses[i];
             counted[i] = progress == null || counts.test(progress);
         }
-        return Quorum.active(counted, replicas.incoming(), replicas.outgoing());
+        return Quorum.isQuorumActive(counted, replicas.incoming(), replicas.outgoing());
     }
 
-    /** The heartbeats that the members need. A probe that commits are waiting for is not paced. */
+    /** The kind of heartbeats that the members need. They are not rate-limited while commits wait for a probe. */
     static Heartbeats heartbeats(Replication replication, Replicas replicas) {
         Heartbeats needed = Heartbeats.NONE;
         boolean probesSupporter = false;
         for (Progress progress : replication.progresses()) {
-            if (progress != null && progress.needsRounds()) {
+            if (progress != null && progress.needsHeartbeatRounds()) {
                 if (progress.liveness() == Liveness.HEARTBEATS) {
                     return Heartbeats.REGULAR;
                 }
@@ -42,22 +42,28 @@ final class Supporters {
                 : needed;
     }
 
-    /** The fewest rounds that any recipient of the next one has left unanswered; 0 if it has no recipient. */
+    /**
+     * The lowest count of unanswered rounds among the recipients of the next heartbeat round; 0 if there are no
+     * recipients.
+     */
     static int unansweredRounds(Replication replication, boolean toAll) {
         int fewest = Integer.MAX_VALUE;
         for (Progress progress : replication.progresses()) {
-            if (progress != null && (toAll || progress.needsRounds())) {
+            if (progress != null && (toAll || progress.needsHeartbeatRounds())) {
                 fewest = Math.min(fewest, progress.unansweredRounds());
             }
         }
         return fewest == Integer.MAX_VALUE ? 0 : fewest;
     }
 
-    /** Call before the log grows. */
-    static void creditPulses(Replication replication, long lastIndex, long nowNs) {
+    /**
+     * Marks members as active if they are tracked by pulses and have no response outstanding. Call before appending to
+     * the log.
+     */
+    static void markActiveByPulses(Replication replication, long lastIndex, long nowNs) {
         for (Progress progress : replication.progresses()) {
             if (progress != null) {
-                progress.creditPulses(lastIndex, nowNs);
+                progress.markActiveByPulses(lastIndex, nowNs);
             }
         }
     }

@@ -44,24 +44,27 @@ public final class Suspension {
             } else if (progress.state() == Progress.State.REPLICATE
                     && !progress.isRestoring()
                     && progress.match() == raft.log().lastIndex()
-                    && (progress.liveness() != Support.Liveness.PULSES || knowsEverything(progress))) {
+                    && (progress.liveness() != Support.Liveness.PULSES || hasLogAndCommitIndex(progress))) {
                 present[i] = true;
                 partners.add(progress.id());
             } else {
                 return null;
             }
         }
-        return Quorum.active(present, replicas.incoming(), replicas.outgoing()) ? partners : null;
+        return Quorum.isQuorumActive(present, replicas.incoming(), replicas.outgoing()) ? partners : null;
     }
 
-    /** A timeout alone is not enough, because a paced heartbeat may not have been sent to the member yet. */
+    /** A timeout alone is not enough, because a rate-limited heartbeat may not have been sent to the member yet. */
     private boolean isUnresponsive(Progress progress, long nowNs) {
         return progress.unansweredRounds() >= UNRESPONSIVE_ROUNDS
                 && new Support(raft).hasTimedOut(progress.id(), nowNs);
     }
 
-    /** A supporting member gets no offer to sleep, and so no last heartbeat with the commit index. */
-    private boolean knowsEverything(Progress progress) {
+    /**
+     * Whether the member has the whole log and the commit index. A {@link Support supporting} member must have both
+     * already: it gets no offer to sleep, and so no final heartbeat.
+     */
+    private boolean hasLogAndCommitIndex(Progress progress) {
         return progress.isUpToDate(raft.log().lastIndex())
                 && progress.sentCommit() == raft.log().lastIndex();
     }
@@ -73,7 +76,7 @@ public final class Suspension {
         for (int i = 0; i < present.length; i++) {
             present[i] = !isDown.test(replicas.idAt(i));
         }
-        return Quorum.active(present, replicas.incoming(), replicas.outgoing());
+        return Quorum.isQuorumActive(present, replicas.incoming(), replicas.outgoing());
     }
 
     /** Whether the whole log is known to be committed under the current leader, and no message or transfer is pending. */
@@ -83,7 +86,7 @@ public final class Suspension {
                 && log.applyTo() == log.lastIndex()
                 && log.lastTerm() == raft.term()
                 && raft.transferTarget() == 0
-                && raft.outbox().held() == 0;
+                && raft.outbox().heldCount() == 0;
     }
 
     /** Whether the next tick would start an election, or on a learner or witness, probe for a leader. */
@@ -94,7 +97,10 @@ public final class Suspension {
                 && raft.timer().isExpired(nowNs);
     }
 
-    /** Whether this replica knows no leader, and must refuse the sender because that is behind in term or log. */
+    /**
+     * Whether this replica knows no leader, may campaign, and must reject the pre-vote because the sender's term or log
+     * is behind.
+     */
     public boolean isBetterCandidate(Message.PreVote other) {
         return raft.leaderId() == 0 && raft.canCampaign() && !raft.election().isEligible(other);
     }

@@ -24,7 +24,7 @@ final class Tally {
         if (position >= 0 && votes[position] == Vote.UNKNOWN) {
             votes[position] = granted ? Vote.GRANTED : Vote.REFUSED;
         }
-        return Quorum.votes(votes, replicas.incoming(), replicas.outgoing());
+        return Quorum.voteResult(votes, replicas.incoming(), replicas.outgoing());
     }
 
     /** The ids of the voters that have not responded, separated by commas. */

@@ -28,15 +28,15 @@ final class WitnessFeed {
     /** The last index that a witness may receive now. */
     static long limit(Raft raft, Replication replication) {
         long first = isStayingVoter(raft, raft.selfId()) ? raft.log().durableIndex() : highestMatch(raft, replication);
-        long second = secondCopy(raft, replication, raft.nowNs());
+        long second = highestIndexWithTwoCopies(raft, replication, raft.nowNs());
         return Math.max(raft.log().commit(), second < 0 ? first : Math.min(first, second));
     }
 
     /**
-     * The highest index that has a second copy on the staying full voters that keep up; -1 if fewer than two keep up. A
-     * leader that stays counts as the first copy.
+     * The highest index stored by two full voters that stay in the group and keep up with the log; -1 if there are
+     * fewer than two such voters. The leader is one of the two if it stays.
      */
-    static long secondCopy(Raft raft, Replication replication, long nowNs) {
+    static long highestIndexWithTwoCopies(Raft raft, Replication replication, long nowNs) {
         Replicas replicas = raft.replicas();
         long first = isStayingVoter(raft, raft.selfId()) ? Long.MAX_VALUE : -1;
         long second = -1;
@@ -54,7 +54,7 @@ final class WitnessFeed {
         return second;
     }
 
-    /** The highest index stored by a staying full voter other than the leader. */
+    /** The highest index stored by a full voter that stays in the group, excluding the leader. */
     private static long highestMatch(Raft raft, Replication replication) {
         long highest = 0;
         for (long id : raft.membership().voters().keySet()) {
@@ -70,7 +70,7 @@ final class WitnessFeed {
     }
 
     /** Returns the entries of {@code blocks} up to {@code limit}, without the payloads of commands. */
-    static List<EntryBlock> strip(List<EntryBlock> blocks, long limit, long groupUid) {
+    static List<EntryBlock> stripPayloads(List<EntryBlock> blocks, long limit, long groupUid) {
         List<EntryBlock> stripped = new ArrayList<>(blocks.size());
         EntryBlockBuilder builder = new EntryBlockBuilder();
         for (EntryBlock block : blocks) {

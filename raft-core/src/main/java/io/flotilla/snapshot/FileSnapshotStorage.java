@@ -29,7 +29,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
 
     private final Path directory;
 
-    /** Removes what an earlier process left unfinished. Blocks. */
+    /** Opens the storage, and deletes the unfinished files of an earlier process. Blocks. */
     public FileSnapshotStorage(Path directory) throws IOException {
         this.directory = directory;
         for (String name : list()) {
@@ -45,7 +45,8 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     }
 
     /**
-     * Starts a file outside any storage, which atomically replaces an older one on commit. Its directory must exist.
+     * Starts writing a standalone file, whose directory must exist. On commit, it atomically replaces any existing
+     * file.
      */
     public static NewFile newFile(Path file) throws IOException {
         return new Writing(file);
@@ -111,8 +112,8 @@ public final class FileSnapshotStorage implements SnapshotStorage {
 
     private static final class Writing extends NewFile {
         /**
-         * The bytes between syncs. One sync of a large file would delay the log's syncs, and so every group of the
-         * host.
+         * The number of bytes written between syncs. Syncing a large file at once would delay the log's syncs, and with
+         * them every group on the host.
          */
         private static final int FLUSH_BYTES = 1 << 20;
 

@@ -58,7 +58,7 @@ public final class IncomingSnapshot {
             if (received == length) {
                 target.commit();
                 target.close();
-                header = verified();
+                header = verifyAndReadHeader();
             }
         } catch (IOException | RuntimeException e) {
             discard();
@@ -66,7 +66,7 @@ public final class IncomingSnapshot {
         }
     }
 
-    private SnapshotHeader verified() throws IOException {
+    private SnapshotHeader verifyAndReadHeader() throws IOException {
         try (StoredFile whole = storage.open(name)) {
             SnapshotReader reader = new SnapshotReader(whole);
             reader.verify();

@@ -15,7 +15,7 @@ public final class OutgoingSnapshot {
     private @Nullable StoredFile file;
     private boolean closed;
 
-    /** @param name of the file, which is opened at the first read */
+    /** @param name the name of the file, which is opened at the first read */
     public OutgoingSnapshot(SnapshotStorage storage, String name) {
         this.storage = storage;
         this.name = name;
@@ -24,7 +24,7 @@ public final class OutgoingSnapshot {
     /** Reads up to {@code length} bytes at {@code offset}; none past the end. Blocks. */
     public synchronized byte[] read(long offset, int length) throws IOException {
         byte[] bytes = new byte[length];
-        int read = opened().read(offset, bytes, 0, length);
+        int read = openIfNeeded().read(offset, bytes, 0, length);
         return read == length ? bytes : Arrays.copyOf(bytes, Math.max(read, 0));
     }
 
@@ -34,7 +34,7 @@ public final class OutgoingSnapshot {
      * @throws IOException if it is damaged, or its checksum is not {@code checksum}
      */
     public synchronized void verify(long checksum) throws IOException {
-        SnapshotReader reader = new SnapshotReader(opened());
+        SnapshotReader reader = new SnapshotReader(openIfNeeded());
         reader.verify();
         if (reader.checksum() != checksum) {
             throw new CorruptSnapshotException("the file must have checksum " + Long.toHexString(checksum) + ", it has "
@@ -42,7 +42,7 @@ public final class OutgoingSnapshot {
         }
     }
 
-    private StoredFile opened() throws IOException {
+    private StoredFile openIfNeeded() throws IOException {
         if (closed) {
             throw new IOException("snapshot " + name + " is no longer being sent");
         }
@@ -63,7 +63,7 @@ public final class OutgoingSnapshot {
             try {
                 found.close();
             } catch (IOException e) {
-                // it was read only
+                // no data is lost, because the file was only read
             }
         }
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param groupId the group
  * @param groupUid incarnation of the group
  * @param index the last entry in the snapshot
- * @param term of that entry
+ * @param term the term of that entry
  * @param commandIndex the last command in the snapshot; later entries are not commands
  * @param kindCode kind of the state machine, as recorded with the group
  * @param membership the one in effect at {@code index}, never a later one
@@ -61,7 +61,7 @@ public record SnapshotHeader(
     }
 
     /**
-     * The bytes:
+     * Encodes the header:
      *
      * <pre>
      * i64 groupId, i64 groupUid, i64 index, i64 term, i64 commandIndex, i32 kind,

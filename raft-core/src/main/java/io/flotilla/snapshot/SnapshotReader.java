@@ -35,7 +35,7 @@ public final class SnapshotReader {
      */
     public SnapshotReader(StoredFile file) throws IOException {
         this.file = file;
-        byte[] magic = bytes(SnapshotWriter.MAGIC.length);
+        byte[] magic = readBytes(SnapshotWriter.MAGIC.length);
         if (!Arrays.equals(magic, SnapshotWriter.MAGIC)) {
             throw new CorruptSnapshotException("the file is not a snapshot: wrong magic number");
         }
@@ -70,7 +70,7 @@ public final class SnapshotReader {
             at += read;
         }
         position = Math.max(body, 0);
-        ByteBuffer footer = ByteBuffer.wrap(bytes(FOOTER_LENGTH)).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer footer = ByteBuffer.wrap(readBytes(FOOTER_LENGTH)).order(ByteOrder.LITTLE_ENDIAN);
         long length = footer.getLong();
         int sum = footer.getInt();
         if (length != body || sum != (int) crc.getValue()) {
@@ -116,7 +116,7 @@ public final class SnapshotReader {
         position = stateStart;
         skipSection();
         List<SnapshotFile> files = new ArrayList<>();
-        for (byte[] head = block(); head != null; head = block()) {
+        for (byte[] head = readBlock(); head != null; head = readBlock()) {
             if (head.length < Long.BYTES) {
                 throw new CorruptSnapshotException("an added file has no id");
             }
@@ -138,7 +138,7 @@ public final class SnapshotReader {
     }
 
     private byte[] requireBlock(String what) throws IOException {
-        byte[] block = block();
+        byte[] block = readBlock();
         if (block == null) {
             throw new CorruptSnapshotException("the snapshot has no " + what);
         }
@@ -146,7 +146,7 @@ public final class SnapshotReader {
     }
 
     /** The next block; null at the end of its section. */
-    private byte @Nullable [] block() throws IOException {
+    private byte @Nullable [] readBlock() throws IOException {
         long start = position;
         int length = readInt();
         if (length == 0) {
@@ -154,7 +154,7 @@ public final class SnapshotReader {
         }
         checkedLength(length);
         int sum = readInt();
-        byte[] block = bytes(length);
+        byte[] block = readBytes(length);
         CRC32C crc = new CRC32C();
         crc.update(block, 0, length);
         if (sum != (int) crc.getValue()) {
@@ -173,12 +173,12 @@ public final class SnapshotReader {
     }
 
     private int readInt() throws IOException {
-        return ByteBuffer.wrap(bytes(Integer.BYTES))
+        return ByteBuffer.wrap(readBytes(Integer.BYTES))
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .getInt();
     }
 
-    private byte[] bytes(int length) throws IOException {
+    private byte[] readBytes(int length) throws IOException {
         if (length > file.length() - position) {
             throw truncatedAt(file.length());
         }
@@ -226,7 +226,7 @@ public final class SnapshotReader {
 
         private boolean fill() throws IOException {
             while (!ended && next == block.length) {
-                byte[] following = block();
+                byte[] following = readBlock();
                 ended = following == null;
                 block = following == null ? new byte[0] : following;
                 next = 0;

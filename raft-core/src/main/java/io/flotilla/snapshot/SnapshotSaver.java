@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * one thread; any thread may call {@link #written}.
  */
 public final class SnapshotSaver {
-    /** Writes a state. */
+    /** Writes the state machine's state into the snapshot. */
     @FunctionalInterface
     public interface State {
         void writeTo(OutputStream out, SnapshotFiles files) throws Exception;
@@ -28,7 +28,7 @@ public final class SnapshotSaver {
         this.storage = storage;
     }
 
-    /** The bytes written so far. Any thread. */
+    /** The number of bytes written so far. Thread safe. */
     public long written() {
         return written;
     }
@@ -50,10 +50,10 @@ public final class SnapshotSaver {
             SnapshotWriter writer = new SnapshotWriter(new Guarded(file), header);
             try {
                 state.writeTo(writer, writer);
-                requireNoFault(); // the state machine may have caught it
+                requireNoFault(); // the state machine may have caught the storage's exception
                 return finish(writer, file);
             } finally {
-                writer.release();
+                writer.closeAddedFiles();
             }
         } catch (Throwable e) { // the state machine may have wrapped the storage's exception in an Error
             requireNoFault();
@@ -88,7 +88,7 @@ public final class SnapshotSaver {
         }
     }
 
-    /** Remembers that the storage failed. */
+    /** A stream that records any failure of the storage. */
     private final class Guarded extends OutputStream {
         private final OutputStream out;
 
@@ -102,7 +102,7 @@ public final class SnapshotSaver {
         }
 
         @Override
-        @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+        @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread writes the field
         public void write(byte[] bytes, int offset, int length) throws IOException {
             try {
                 out.write(bytes, offset, length);

@@ -37,7 +37,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     private static final int INITIAL_BLOCK_BYTES = 4096;
 
     /** Holds the file open, so that it stays readable if the state machine deletes or replaces it. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record AddedFile(InputStream content, byte[] metadata) {}
 
     private final OutputStream out;
@@ -117,7 +117,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     }
 
     /** Closes the added files. Idempotent. */
-    void release() throws IOException {
+    void closeAddedFiles() throws IOException {
         for (AddedFile file : files.values()) {
             file.content.close();
         }
@@ -125,7 +125,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
 
     /** Ends the state, copies the added files and writes the footer. Returns the length in bytes. */
     public long finish() throws IOException {
-        end();
+        endSection();
         for (Map.Entry<Long, AddedFile> entry : files.entrySet()) {
             AddedFile file = entry.getValue();
             putBlock(ByteBuffer.allocate(Long.BYTES + file.metadata.length)
@@ -134,7 +134,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
                     .put(file.metadata)
                     .array());
             file.content.transferTo(this);
-            end();
+            endSection();
         }
         putInt(0);
         return putFooter();
@@ -155,7 +155,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
         return whole.getValue();
     }
 
-    private void end() throws IOException {
+    private void endSection() throws IOException {
         flushBlock();
         putInt(0);
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safe and unaffected by interrupts. Blocks on file I/O, but never waits for a lock.
  */
 public final class LockFile implements AutoCloseable {
-    /** Files that are held in this process. Guarded by itself. */
+    /** The files that this process has locked. Synchronize on the list to access it. */
     private static final List<Object> HELD = new ArrayList<>();
 
     private final Object key;
@@ -48,7 +48,7 @@ public final class LockFile implements AutoCloseable {
             try {
                 Files.createFile(file, attributes);
             } catch (FileAlreadyExistsException e) {
-                // left by an earlier holder, or in use by the current one
+                // an earlier or the current lock holder created the file
             }
             Object key = keyOf(file);
             if (HELD.contains(key)) {
@@ -59,7 +59,7 @@ public final class LockFile implements AutoCloseable {
             try {
                 locked = channel.tryLock() != null;
             } catch (OverlappingFileLockException e) {
-                // held in this process by other code than this class
+                // other code in this process holds the lock
             } finally {
                 if (!locked) {
                     channel.close();

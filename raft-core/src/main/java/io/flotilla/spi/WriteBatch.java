@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteBatch {
     /** Replaces the metadata record with this key, or deletes it if {@code value} is null. */
-    @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     public record RecordWrite(String key, byte @Nullable [] value) {}
 
     private final List<LogWrite> writes = new ArrayList<>();
@@ -54,7 +54,7 @@ public final class WriteBatch {
             remove(later.removals.get(i));
         }
         for (int i = 0; i < later.writes.size(); i++) {
-            writes.add(later.writes.get(i)); // addAll would copy them twice
+            writes.add(later.writes.get(i)); // addAll would copy the elements twice
         }
         records.addAll(later.records);
     }

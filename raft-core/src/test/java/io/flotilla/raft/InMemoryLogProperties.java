@@ -155,7 +155,7 @@ class InMemoryLogProperties {
         assertThat(found.get(0).contains(low)).isTrue();
         assertThat(found.get(found.size() - 1).contains(high - 1)).isTrue();
         agree(found);
-        List<EntryBlock> cut = log.from(low, 1 + random.nextInt(300));
+        List<EntryBlock> cut = log.blocksFrom(low, 1 + random.nextInt(300));
         assertThat(cut.get(0).firstIndex()).isEqualTo(low);
         agree(cut);
         assertThat(log.blocksAbove(twin.size())).isZero();

@@ -57,13 +57,13 @@ class InMemoryLogTest {
     @Test
     void whatIsSentTogetherFitsTheLimitExactlyAndOneBlockIsSentAlways() {
         appendDurable(4);
-        assertThat(firstIndexes(log.from(1, 3 * LENGTH - 1))).containsExactly(1L, 3L);
-        assertThat(firstIndexes(log.from(1, 3 * LENGTH))).containsExactly(1L, 3L, 5L);
-        assertThat(firstIndexes(log.from(1, 3 * LENGTH + 1))).containsExactly(1L, 3L, 5L);
-        assertThat(firstIndexes(log.from(7, 3 * LENGTH))).containsExactly(7L);
-        assertThat(firstIndexes(log.from(1, 1))).containsExactly(1L);
+        assertThat(firstIndexes(log.blocksFrom(1, 3 * LENGTH - 1))).containsExactly(1L, 3L);
+        assertThat(firstIndexes(log.blocksFrom(1, 3 * LENGTH))).containsExactly(1L, 3L, 5L);
+        assertThat(firstIndexes(log.blocksFrom(1, 3 * LENGTH + 1))).containsExactly(1L, 3L, 5L);
+        assertThat(firstIndexes(log.blocksFrom(7, 3 * LENGTH))).containsExactly(7L);
+        assertThat(firstIndexes(log.blocksFrom(1, 1))).containsExactly(1L);
         int half = block(1).slice(2, 3, UID).length();
-        assertThat(firstIndexes(log.from(2, half + LENGTH))).containsExactly(2L, 3L);
+        assertThat(firstIndexes(log.blocksFrom(2, half + LENGTH))).containsExactly(2L, 3L);
     }
 
     @Test

@@ -472,7 +472,7 @@ class LogReplicationTest {
     @Test
     void blocksThatWaitTooLongForTheirStateMachineLeaveMemoryAndStayInTheLog() {
         ProtocolNode follower = Solo.follower(3, 1);
-        int count = (int) (Solo.config(false, true).waitingBytes()
+        int count = (int) (Solo.config(false, true).maxUnappliedBytes()
                         / DurableImage.entry(Solo.UID, 1, 1).length())
                 + 20;
         for (int i = 0; i < count; i++) {

@@ -27,7 +27,7 @@ class QuorumProperties {
                 expected = candidate;
             }
         }
-        assertThat(Quorum.reached(values, incoming, outgoing, new long[MEMBERS]))
+        assertThat(Quorum.quorumValue(values, incoming, outgoing, new long[MEMBERS]))
                 .isEqualTo(expected);
     }
 
@@ -46,7 +46,7 @@ class QuorumProperties {
         } else if (!couldWin(votes, incoming) || !couldWin(votes, outgoing)) {
             expected = VoteResult.LOST;
         }
-        assertThat(Quorum.votes(votes, incoming, outgoing)).isEqualTo(expected);
+        assertThat(Quorum.voteResult(votes, incoming, outgoing)).isEqualTo(expected);
     }
 
     @Property
@@ -60,8 +60,8 @@ class QuorumProperties {
             active[i] = random.chance(60);
             votes[i] = active[i] ? Vote.GRANTED : Vote.REFUSED;
         }
-        assertThat(Quorum.active(active, incoming, outgoing))
-                .isEqualTo(Quorum.votes(votes, incoming, outgoing) == VoteResult.WON);
+        assertThat(Quorum.isQuorumActive(active, incoming, outgoing))
+                .isEqualTo(Quorum.voteResult(votes, incoming, outgoing) == VoteResult.WON);
     }
 
     @Property

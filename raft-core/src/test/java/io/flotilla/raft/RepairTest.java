@@ -11,18 +11,18 @@ class RepairTest {
         assertThat(first).isEqualTo(1_002_000_000L);
         long second = Repair.nextTerm(first + 5, 2);
         assertThat(second).isEqualTo(2_002_000_000L);
-        assertThat(Repair.isBetween(17, first)).isTrue();
-        assertThat(Repair.isBetween(first + 5, second)).isTrue();
-        assertThat(Repair.isBetween(1, 5_000_000)).isFalse();
-        assertThat(Repair.isBetween(0, first))
+        assertThat(Repair.separatesTerms(17, first)).isTrue();
+        assertThat(Repair.separatesTerms(first + 5, second)).isTrue();
+        assertThat(Repair.separatesTerms(1, 5_000_000)).isFalse();
+        assertThat(Repair.separatesTerms(0, first))
                 .as("one that joins has heard nothing yet")
                 .isFalse();
-        assertThat(Repair.isBetween(first, first + 999_999)).isFalse();
+        assertThat(Repair.separatesTerms(first, first + 999_999)).isFalse();
     }
 
     @Test
     void repairsOnTwoHostsAreToldApart() {
-        assertThat(Repair.isBetween(Repair.nextTerm(17, 1), Repair.nextTerm(17, 2)))
+        assertThat(Repair.separatesTerms(Repair.nextTerm(17, 1), Repair.nextTerm(17, 2)))
                 .isTrue();
     }
 }
