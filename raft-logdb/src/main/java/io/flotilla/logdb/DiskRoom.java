@@ -19,8 +19,8 @@ public final class DiskRoom {
     private static final int RUN_BYTES = 1 << 20;
 
     /**
-     * How long a full disk still counts as full. Space can be freed between a failed write and the check, and a file
-     * system may report space before it can allocate it.
+     * How long the disk counts as full after it was last found full. Space can be freed between a failed write and the
+     * check, and a file system may report space before it can allocate it.
      */
     private static final long NEW_SPACE_NS = TimeUnit.SECONDS.toNanos(2);
 
@@ -38,18 +38,18 @@ public final class DiskRoom {
 
     /** Returns whether LMDB's failure with errno {@code code} was caused by a lack of space. Blocks on disk I/O. */
     public boolean isMissing(int code) {
-        if (note(code == ENOSPC || code == SystemErrors.EDQUOT || (code == EIO && isUsedUp()))) {
+        if (recordIfFull(code == ENOSPC || code == SystemErrors.EDQUOT || (code == EIO && isDiskFull()))) {
             return true;
         }
         return code == EIO && System.nanoTime() - missingNs < NEW_SPACE_NS;
     }
 
-    /** The same check for a failed write through the JDK. */
+    /** Returns whether a failed write through the JDK was caused by a lack of space. */
     boolean isMissing(IOException failure) {
-        return note(SystemErrors.isOutOfSpace(failure) || isUsedUp());
+        return recordIfFull(SystemErrors.isOutOfSpace(failure) || isDiskFull());
     }
 
-    private boolean note(boolean missing) {
+    private boolean recordIfFull(boolean missing) {
         if (missing) {
             missingNs = System.nanoTime();
         }
@@ -57,7 +57,7 @@ public final class DiskRoom {
     }
 
     /** Whether the disk or a quota has no space for another run of pages. */
-    private boolean isUsedUp() {
+    private boolean isDiskFull() {
         if (directory.toFile().getUsableSpace() < RUN_BYTES) {
             return true;
         }

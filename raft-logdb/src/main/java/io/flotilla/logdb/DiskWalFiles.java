@@ -33,7 +33,7 @@ final class DiskWalFiles implements WalFiles {
 
     private final Path directory;
 
-    /** The size of new files, or of the existing ones once one was read. */
+    /** The size of each WAL file: the configured size, until an existing file is read and its size is adopted. */
     private int fileBytes;
 
     private final @Nullable UninterruptibleFile[] open = new UninterruptibleFile[COUNT];

@@ -16,10 +16,10 @@ import java.nio.file.Path;
  */
 final class FileExtender implements AutoCloseable {
 
-    /** The zeros written at a time, which one occasional commit has to sync along with its own pages. */
+    /** The number of zero bytes preallocated at a time. The next commit has to sync them along with its own pages. */
     static final int STEP_BYTES = 1 << 20;
 
-    /** A transaction that is too large for the write-ahead log gets no zeros. */
+    /** Nothing is preallocated for transactions of this size, which are too large for the write-ahead log. */
     static final int LARGE_BYTES = 128 << 10;
 
     private final UninterruptibleFile file;
@@ -28,7 +28,7 @@ final class FileExtender implements AutoCloseable {
     private final ByteBuffer zeros = ByteBuffer.allocateDirect(STEP_BYTES);
     private long fileBytes;
 
-    /** @param room of the file's directory */
+    /** @param room the disk-full check for the file's directory */
     FileExtender(Path path, DiskRoom room) throws IOException {
         this.room = room;
         disk = Files.getFileStore(path);
@@ -37,7 +37,7 @@ final class FileExtender implements AutoCloseable {
     }
 
     /** Whether the disk has space for {@code bytes} plus the reserve. */
-    boolean diskHas(long bytes) throws IOException {
+    boolean hasDiskSpaceFor(long bytes) throws IOException {
         return disk.getUsableSpace() >= bytes + OrderedStore.RESERVE_BYTES;
     }
 
@@ -46,7 +46,7 @@ final class FileExtender implements AutoCloseable {
         return fileBytes;
     }
 
-    /** Length of the file now. Any thread. */
+    /** Reads the current length of the file. Thread safe. */
     long currentBytes() throws IOException {
         return file.size();
     }
@@ -85,7 +85,7 @@ final class FileExtender implements AutoCloseable {
      * Extends the file sparsely to at least this length, so that a truncated tail reads as zeros and no read goes past
      * the end.
      */
-    void coverWithHole(long bytes) throws IOException {
+    void extendSparsely(long bytes) throws IOException {
         if (file.size() < bytes) {
             file.write(ByteBuffer.allocate(1), bytes - 1);
             fileBytes = file.size();

@@ -34,7 +34,7 @@ final class LmdbChange extends LmdbView implements OrderedStore.Write {
         try {
             dbi.delete(txn, keyPart);
         } catch (LmdbException e) {
-            throw failed(e);
+            throw abortAndConvert(e);
         }
     }
 
@@ -43,7 +43,7 @@ final class LmdbChange extends LmdbView implements OrderedStore.Write {
         try {
             txn.commit();
         } catch (LmdbException e) {
-            throw failed(e);
+            throw abortAndConvert(e);
         }
     }
 
@@ -58,12 +58,15 @@ final class LmdbChange extends LmdbView implements OrderedStore.Write {
         try {
             return (MutableDirectBuffer) dbi.reserve(txn, keyPart, length, flags);
         } catch (LmdbException e) {
-            throw failed(e);
+            throw abortAndConvert(e);
         }
     }
 
-    /** Closes the transaction first, because the environment's usability can be tested only outside of one. */
-    private LogDbException failed(LmdbException e) {
+    /**
+     * Converts an LMDB failure. Closes the transaction first, because the environment can be tested only outside a
+     * transaction.
+     */
+    private LogDbException abortAndConvert(LmdbException e) {
         txn.close();
         return store.writeFailed(e);
     }

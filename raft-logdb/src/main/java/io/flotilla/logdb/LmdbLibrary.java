@@ -13,8 +13,8 @@ final class LmdbLibrary {
      * static initializer, which the JVM never retries after a failure.
      *
      * <p>That initializer finds the library through the thread's context class loader, which on a common-pool thread
-     * cannot see the jars of a Spring Boot or servlet application. An interrupt can break it too. Both are set aside
-     * during this call.
+     * cannot see the jars of a Spring Boot or servlet application. An interrupt can break it too. This call therefore
+     * replaces the class loader and clears the interrupt flag temporarily.
      *
      * @throws LinkageError if the library cannot be unpacked or loaded
      */

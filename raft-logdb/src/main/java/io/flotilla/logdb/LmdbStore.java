@@ -37,8 +37,8 @@ final class LmdbStore implements OrderedStore {
     private static final long LEAST_MAP_BYTES = 1L << 30;
 
     /**
-     * Concurrent read transactions; more wait. Each keeps its reader slot while the store is open, so other processes
-     * cannot take it.
+     * The maximum number of concurrent read transactions; further readers wait. Each transaction keeps its reader slot
+     * while the store is open, so other processes cannot take the slot.
      */
     private static final int MAX_VIEWS = 16;
 
@@ -70,10 +70,10 @@ final class LmdbStore implements OrderedStore {
     /** The end of the last page in use, as of the last refresh. */
     private long usedBytes;
 
-    /** An estimate of the bytes that transactions have added since then. */
+    /** An estimate of the bytes that transactions have added since {@link #usedBytes} was refreshed. */
     private long usedSince;
 
-    /** Transactions since the last large one. */
+    /** The number of transactions since the last large one. */
     private long smallInARow = SMALL_IN_A_ROW;
 
     private volatile boolean closed;
@@ -95,7 +95,7 @@ final class LmdbStore implements OrderedStore {
             file = new FileExtender(directory.resolve(FILE), room);
             pageBytes = opened.stat().pageSize;
             this.mapBytes = opened.info().mapSize;
-            file.coverWithHole((opened.info().lastPageNumber + 1) * pageBytes);
+            file.extendSparsely((opened.info().lastPageNumber + 1) * pageBytes);
             dbi = opened.openDbi((byte[]) null);
             env = opened;
             extender = file;
@@ -211,7 +211,7 @@ final class LmdbStore implements OrderedStore {
     }
 
     /** Returns a finished read transaction to the pool. */
-    void giveBack(LmdbView view) {
+    void releaseView(LmdbView view) {
         view.txn.reset();
         idleViews.addFirst(view);
         views.release();
@@ -250,7 +250,7 @@ final class LmdbStore implements OrderedStore {
                 refreshUsed();
                 clearDeadReaders();
                 if (extender.headroom(usedBytes) < needed) {
-                    return smallInARow < SMALL_IN_A_ROW ? extender.diskHas(bytes) : extend(needed);
+                    return smallInARow < SMALL_IN_A_ROW ? extender.hasDiskSpaceFor(bytes) : extend(needed);
                 }
             }
             usedSince += bytes;
@@ -283,11 +283,14 @@ final class LmdbStore implements OrderedStore {
         try {
             env.readerCheck();
         } catch (LmdbException e) {
-            // only wastes space
+            // a failure here only wastes space
         }
     }
 
-    /** Bytes that the file has for a transaction without growing: pages free for reuse, and zeros at its end. */
+    /**
+     * The number of bytes that a transaction can use without growing the file: reusable pages, plus the preallocated
+     * tail.
+     */
     private long freeBytes(Txn<DirectBuffer> txn) {
         Stat stat = dbi.stat(txn);
         long inUse = stat.branchPages + stat.leafPages + stat.overflowPages;
@@ -309,7 +312,7 @@ final class LmdbStore implements OrderedStore {
                         .setMaxReaders(MAX_SLOTS)
                         .open(directory.toFile(), FILE_MODE, FLAGS);
             } catch (Env.FileInvalidException | Env.VersionMismatchException e) {
-                throw StoreHeader.foreign(
+                throw StoreHeader.foreignStoreError(
                         directory.resolve(FILE).toString(), "a file that is not in a supported LMDB format");
             } catch (LmdbNativeException e) {
                 if (e.getResultCode() != ENOMEM || bytes / 4 < LEAST_MAP_BYTES) {

@@ -17,7 +17,7 @@ class LmdbView implements OrderedStore.Read {
     final LmdbStore store;
     final Dbi<DirectBuffer> dbi;
 
-    /** The part of a key buffer that is the key: LMDB takes a buffer's capacity for its length. */
+    /** A view of exactly the key's bytes, because LMDB treats a buffer's capacity as the key length. */
     final UnsafeBuffer keyPart = new UnsafeBuffer(0, 0);
 
     LmdbView(LmdbStore store, Dbi<DirectBuffer> dbi, Txn<DirectBuffer> txn) {
@@ -38,7 +38,7 @@ class LmdbView implements OrderedStore.Read {
 
     @Override
     public void prefetch(DirectBuffer value, int offset, int length) {
-        ReadAhead.request(value, offset, length);
+        ReadAhead.prefetch(value, offset, length);
     }
 
     @Override
@@ -56,6 +56,6 @@ class LmdbView implements OrderedStore.Read {
 
     @Override
     public void close() {
-        store.giveBack(this);
+        store.releaseView(this);
     }
 }

@@ -23,7 +23,7 @@ public final class NewEnvironment {
     /** The temporary name of the file while it is being created. Its contents are ignored. */
     static final String UNFINISHED = "new.mdb";
 
-    /** LMDB records it in the file, but uses the size requested at the next open. */
+    /** The map size of a new file. LMDB records this size, but uses the one requested at the next open. */
     private static final int MAP_BYTES = 1 << 20;
 
     private NewEnvironment() {}
@@ -65,7 +65,8 @@ public final class NewEnvironment {
             try (FileChannel names = FileChannel.open(here, StandardOpenOption.READ)) {
                 names.force(true);
             } catch (AccessDeniedException e) {
-                return; // not ours and so not new, or a system that syncs directories itself
+                // Either the directory is another user's, and so not new, or the system syncs directories itself.
+                return;
             }
             here = here.getParent();
         }

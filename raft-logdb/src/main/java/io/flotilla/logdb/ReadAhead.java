@@ -38,8 +38,11 @@ final class ReadAhead {
 
     private ReadAhead() {}
 
-    /** This is only a hint: it does nothing for heap buffers or without {@code madvise}, and ignores errors. */
-    static void request(DirectBuffer value, int offset, int length) {
+    /**
+     * Asks the kernel to prefetch a range. Does nothing for heap buffers or without {@code madvise}, and ignores
+     * errors.
+     */
+    static void prefetch(DirectBuffer value, int offset, int length) {
         if (length >= MIN_BYTES && value.byteArray() == null && Loaded.C != null) {
             long start = value.addressOffset() + offset;
             long pageStart = start & -UnsafeApi.pageSize();

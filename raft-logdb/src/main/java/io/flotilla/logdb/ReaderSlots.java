@@ -45,13 +45,13 @@ public final class ReaderSlots {
         Path slots = directory.resolve(FILE);
         boolean inUse = Files.isRegularFile(slots, LinkOption.NOFOLLOW_LINKS) && !zeroFill(slots, bytes);
         if (!inUse && StoreDisk.isCopyOnWrite(directory)) {
-            slots = inMemory(directory);
+            slots = placeInSharedMemory(directory);
         } else if (SlotsInMemory.isLink(slots, SlotsInMemory.MEMORY)) {
             // The directory was copied from btrfs. The link dangles, or points to the original's reader table.
             Files.delete(slots);
         }
         if (inUse || !zeroFill(slots, bytes)) {
-            clear(directory);
+            clearDeadReaders(directory);
         }
     }
 
@@ -70,9 +70,9 @@ public final class ReaderSlots {
         }
     }
 
-    private static Path inMemory(Path directory) throws IOException {
+    private static Path placeInSharedMemory(Path directory) throws IOException {
         try {
-            return SlotsInMemory.place(directory, SlotsInMemory.MEMORY);
+            return SlotsInMemory.createIfAbsent(directory, SlotsInMemory.MEMORY);
         } catch (IOException e) {
             // This system has no shared memory, so use the disk.
             Path slots = directory.resolve(FILE);
@@ -107,9 +107,10 @@ public final class ReaderSlots {
 
     /**
      * Clears the slots of killed processes. LMDB's check skips slots with this PID, which an earlier process in a
-     * container may have had too. Those are cleared by reading and then closing the environment.
+     * container may have had too. Such slots are cleared by running a read transaction and then closing the
+     * environment.
      */
-    private static void clear(Path directory) throws IOException {
+    private static void clearDeadReaders(Path directory) throws IOException {
         try (Env<DirectBuffer> env = Env.create(DirectBufferProxy.PROXY_DB)
                 .open(directory.toFile(), EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS)) {
             env.readerCheck();

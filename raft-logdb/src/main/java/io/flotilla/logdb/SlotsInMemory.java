@@ -40,7 +40,7 @@ final class SlotsInMemory {
      *
      * @throws IOException if there is no shared memory, or the link cannot be created
      */
-    static Path place(Path directory, Path memory) throws IOException {
+    static Path createIfAbsent(Path directory, Path memory) throws IOException {
         Path link = directory.resolve(ReaderSlots.FILE);
         String name = name(directory);
         Path target = target(link, memory);

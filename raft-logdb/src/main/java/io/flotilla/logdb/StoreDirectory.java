@@ -20,7 +20,7 @@ final class StoreDirectory {
     private static final String LOCK = "store.lock";
     private static final String LMDB_DATA = "data.mdb";
 
-    /** In the root of a disk. */
+    /** The directory that a file system creates at its mount point. */
     private static final String LOST_AND_FOUND = "lost+found";
 
     private final Path path;
@@ -47,7 +47,7 @@ final class StoreDirectory {
                 throw new LogDbException(Reason.UNUSABLE, path + " is not writable for this user");
             }
             refuseForeign(path);
-            StoreDisk.require(path, Files.exists(path.resolve(LMDB_DATA)));
+            StoreDisk.checkRequirements(path, Files.exists(path.resolve(LMDB_DATA)));
             return lock(path);
         } catch (IOException e) {
             throw new LogDbException(Reason.UNUSABLE, path + ": cannot be opened: " + e, e);
@@ -63,7 +63,7 @@ final class StoreDirectory {
         try {
             lock.close();
         } catch (IOException e) {
-            // nothing was written to it
+            // no data is lost, because the lock file is never written
         }
     }
 
@@ -97,7 +97,7 @@ final class StoreDirectory {
                     .findFirst()
                     .orElse(null);
             if (foreign != null) {
-                throw StoreHeader.foreign(path.toString(), String.valueOf(foreign.getFileName()));
+                throw StoreHeader.foreignStoreError(path.toString(), String.valueOf(foreign.getFileName()));
             }
         }
     }

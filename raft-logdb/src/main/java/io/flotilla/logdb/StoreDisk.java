@@ -29,7 +29,7 @@ final class StoreDisk {
      * @param isMade whether the store already exists, which skips the file system check
      * @throws LogDbException UNUSABLE, with the remedy in its message
      */
-    static void require(Path directory, boolean isMade) throws LogDbException {
+    static void checkRequirements(Path directory, boolean isMade) throws LogDbException {
         String type;
         try {
             type = Files.getFileStore(directory).type();
@@ -41,15 +41,15 @@ final class StoreDisk {
                             + " ROOT ROOT), then mount /proc inside it",
                     e);
         }
-        String problem = isMade ? null : remote(type);
+        String problem = isMade ? null : rejectionReason(type);
         if (problem != null) {
             throw new LogDbException(Reason.UNUSABLE, directory + problem);
         }
         requireLibrary();
     }
 
-    /** Why a new store may not be made on a file system of that type; null if it may. */
-    static @Nullable String remote(String type) {
+    /** Why a new store may not be created on this type of file system; null if the type is allowed. */
+    static @Nullable String rejectionReason(String type) {
         return REMOTE.contains(type.toLowerCase(Locale.ROOT))
                 ? " is on a network file system (" + type
                         + "), where memory maps and file locks are unreliable: use a local disk"

@@ -31,7 +31,7 @@ final class SystemErrors {
     private SystemErrors() {}
 
     /** Whether the failure has this errno. */
-    static boolean is(IOException failure, int number) {
+    static boolean hasErrno(IOException failure, int number) {
         try {
             String actual = failure instanceof FileSystemException e ? e.getReason() : failure.getMessage();
             return message(number).equals(actual);
@@ -42,7 +42,7 @@ final class SystemErrors {
 
     /** Whether the failure means a full disk or an exceeded quota. */
     static boolean isOutOfSpace(IOException failure) {
-        return is(failure, ENOSPC) || is(failure, EDQUOT);
+        return hasErrno(failure, ENOSPC) || hasErrno(failure, EDQUOT);
     }
 
     /** The JDK's exception message for this errno. */

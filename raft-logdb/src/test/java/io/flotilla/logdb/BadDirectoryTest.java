@@ -66,8 +66,8 @@ class BadDirectoryTest {
 
     @Test
     void aNetworkFileSystemIsRefusedInWords() {
-        assertThat(StoreDisk.remote("nfs4")).contains("network file system (nfs4)", "a local disk");
-        assertThat(StoreDisk.remote("ext4")).isNull();
+        assertThat(StoreDisk.rejectionReason("nfs4")).contains("network file system (nfs4)", "a local disk");
+        assertThat(StoreDisk.rejectionReason("ext4")).isNull();
     }
 
     @Test

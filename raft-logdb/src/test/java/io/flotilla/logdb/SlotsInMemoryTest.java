@@ -43,36 +43,38 @@ class SlotsInMemoryTest {
     @Test
     void lmdbFollowsTheLinkAndTheNextOpeningFindsTheSameFile() throws IOException {
         Files.writeString(link, "of a release that kept them here");
-        Path slots = SlotsInMemory.place(store, memory);
+        Path slots = SlotsInMemory.createIfAbsent(store, memory);
         assertThat(slots).startsWith(memory).isEmptyFile();
         try (Env<DirectBuffer> env = environment(store)) {
             env.txnRead().close();
             assertThat(slots).isNotEmptyFile();
             assertThat(link).isSymbolicLink().hasSameBinaryContentAs(slots);
         }
-        assertThat(SlotsInMemory.place(store, memory)).isEqualTo(slots);
+        assertThat(SlotsInMemory.createIfAbsent(store, memory)).isEqualTo(slots);
         assertThat(SlotsInMemory.isLink(link, memory)).isTrue();
     }
 
     @Test
     void theFileIsMadeAnewWhenTheMachineHasForgottenIt() throws IOException {
-        Files.delete(SlotsInMemory.place(store, memory));
-        assertThat(SlotsInMemory.place(store, memory)).exists();
+        Files.delete(SlotsInMemory.createIfAbsent(store, memory));
+        assertThat(SlotsInMemory.createIfAbsent(store, memory)).exists();
     }
 
     @Test
     void aCopyOfADirectoryHasSlotsOfItsOwnAndLeavesTheOthersAlone() throws IOException {
-        Path slots = SlotsInMemory.place(store, memory);
+        Path slots = SlotsInMemory.createIfAbsent(store, memory);
         Path copy = Files.createDirectory(directory.resolve("copy"));
         Files.createSymbolicLink(copy.resolve("lock.mdb"), slots);
         SlotsInMemory.remove(copy, memory);
         assertThat(slots).exists();
-        assertThat(SlotsInMemory.place(copy, memory)).isNotEqualTo(slots).exists();
+        assertThat(SlotsInMemory.createIfAbsent(copy, memory))
+                .isNotEqualTo(slots)
+                .exists();
     }
 
     @Test
     void theyGoWhenNobodyHasTheEnvironmentOpen() throws Exception {
-        Path slots = SlotsInMemory.place(store, memory);
+        Path slots = SlotsInMemory.createIfAbsent(store, memory);
         environment(store).close();
         Process tool = SavingChild.start(List.of(), SlotsChild.class, store.toString(), "1");
         try {
@@ -101,7 +103,7 @@ class SlotsInMemoryTest {
     @Test
     void withoutSuchMemoryTheFileStaysAsItIs() throws IOException {
         Files.writeString(link, "slots");
-        assertThatThrownBy(() -> SlotsInMemory.place(store, directory.resolve("none")))
+        assertThatThrownBy(() -> SlotsInMemory.createIfAbsent(store, directory.resolve("none")))
                 .isInstanceOf(IOException.class);
         assertThat(link).hasContent("slots");
     }

@@ -26,17 +26,19 @@ class SystemErrorsTest {
         try (FileChannel full = FileChannel.open(FULL, StandardOpenOption.WRITE)) {
             IOException failure = catchThrowableOfType(IOException.class, () -> full.write(ByteBuffer.allocate(1)));
             assertThat(failure).hasMessage(SystemErrors.message(ENOSPC));
-            assertThat(SystemErrors.is(failure, ENOSPC)).isTrue();
-            assertThat(SystemErrors.is(failure, SystemErrors.EDQUOT)).isFalse();
+            assertThat(SystemErrors.hasErrno(failure, ENOSPC)).isTrue();
+            assertThat(SystemErrors.hasErrno(failure, SystemErrors.EDQUOT)).isFalse();
         }
     }
 
     @Test
     void aQuotaIsKnownByItsWords() {
         String words = SystemErrors.message(SystemErrors.EDQUOT);
-        assertThat(SystemErrors.is(new IOException(words), SystemErrors.EDQUOT)).isTrue();
-        assertThat(SystemErrors.is(new FileSystemException("a new file", null, words), SystemErrors.EDQUOT))
+        assertThat(SystemErrors.hasErrno(new IOException(words), SystemErrors.EDQUOT))
                 .isTrue();
-        assertThat(SystemErrors.is(new IOException(), SystemErrors.EDQUOT)).isFalse();
+        assertThat(SystemErrors.hasErrno(new FileSystemException("a new file", null, words), SystemErrors.EDQUOT))
+                .isTrue();
+        assertThat(SystemErrors.hasErrno(new IOException(), SystemErrors.EDQUOT))
+                .isFalse();
     }
 }

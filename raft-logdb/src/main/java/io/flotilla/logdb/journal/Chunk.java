@@ -9,25 +9,25 @@ final class Chunk {
     /** The number of store values that hold the chunk, under consecutive sequence numbers. */
     final int values;
 
-    /** Its size on disk. */
+    /** The chunk's size on disk. */
     final int diskBytes;
 
     /** The replica of each record in the chunk, live or not. */
     final ReplicaLog[] owners;
 
-    /** The bytes of its live blocks and their records. */
+    /** The total size of the chunk's live blocks and their records. */
     int liveBytes;
 
-    /** Replicas whose newest record is here. */
+    /** The number of replicas whose newest record is in this chunk. */
     int summaries;
 
-    /** Whether compaction found it corrupt, and so skips it. */
+    /** Whether compaction found the chunk corrupt, and so skips it. */
     boolean unreadable;
 
-    /** Whether it may be in the wrong bucket. */
+    /** Whether the chunk has changed since it was last assigned to a bucket. */
     boolean unsettled;
 
-    /** Its bucket in the {@link ChunkTable}; -1 for none. */
+    /** The chunk's bucket in the {@link ChunkTable}; -1 for none. */
     int bucket = -1;
 
     @Nullable
@@ -43,7 +43,7 @@ final class Chunk {
         this.owners = owners;
     }
 
-    /** Whether it holds no live data. */
+    /** Whether the chunk holds no live data. */
     boolean isDead() {
         return liveBytes == 0 && summaries == 0;
     }

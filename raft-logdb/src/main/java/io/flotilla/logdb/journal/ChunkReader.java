@@ -21,7 +21,7 @@ final class ChunkReader {
     private int recordsLeft;
     private int recordsEnd;
 
-    /** Where the blocks of the records decoded so far end. */
+    /** The end offset, within the chunk, of the last block whose record was decoded. */
     private int blocksEnd;
 
     /**
@@ -33,7 +33,7 @@ final class ChunkReader {
         this.key = key;
     }
 
-    /** Reads the head of the chunk at {@code sequence}, and prefetches its blocks. */
+    /** Reads the head (header and record directory) of the chunk at {@code sequence}, and prefetches its blocks. */
     void readHead(OrderedStore.Read txn, long sequence) throws LogDbException {
         JournalLayout.chunkKey(key, sequence);
         DirectBuffer value = valueOf(txn, sequence);
@@ -93,25 +93,25 @@ final class ChunkReader {
         }
     }
 
-    /** Number of records in the head read last. */
+    /** The number of records in the current chunk. */
     int recordCount() {
         return head.getInt(JournalLayout.CHUNK_RECORDS, LE);
     }
 
-    /** Length of the chunk read last. */
+    /** The length of the current chunk in bytes. */
     int length() {
         return head.getInt(JournalLayout.CHUNK_LENGTH, LE);
     }
 
-    /** The number of store values that hold the chunk read last. */
+    /** The number of store values that hold the current chunk. */
     int values() {
         return head.getInt(JournalLayout.CHUNK_VALUES, LE);
     }
 
     /**
-     * Decodes the next record of the head read last, and where its block is.
+     * Decodes the current chunk's next record, including the location of its block.
      *
-     * @return false after the last
+     * @return false if no record is left
      */
     boolean next(DirectoryRecord into) throws LogDbException {
         long sequence = head.getLong(JournalLayout.CHUNK_SEQUENCE, LE);

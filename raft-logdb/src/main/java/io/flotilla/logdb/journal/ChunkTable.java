@@ -19,7 +19,7 @@ final class ChunkTable {
     private static final int FULL = 16;
     private static final int STEPS = 15;
 
-    /** The size of the lookup cache, a power of two. A batch touches few chunks, but once for each of its groups. */
+    /** The size of the lookup cache, a power of two. A batch touches few chunks, but looks them up once per group. */
     private static final int RECENT = 8;
 
     private final @Nullable Chunk[] recent = new Chunk[RECENT];
@@ -28,23 +28,23 @@ final class ChunkTable {
     private final @Nullable Chunk[] tails = new Chunk[FULL + 1];
     private final List<Chunk> unsettled = new ArrayList<>();
 
-    /** Bytes on the disk of all chunks. */
+    /** The total size of all chunks on disk. */
     private long diskBytes;
 
-    /** Of these, the bytes of dead chunks. */
+    /** The part of {@link #diskBytes} that belongs to chunks without live data. */
     private long deadBytes;
 
     /** The live bytes of all chunks. */
     private long liveBytes;
 
-    /** Adds a chunk. Call {@link #settle} once its live data is counted. */
+    /** Adds a chunk. Call {@link #rebucketChangedChunks} once its live data is counted. */
     void add(Chunk chunk) {
         bySequence.put(chunk.sequence, chunk);
         diskBytes += chunk.diskBytes;
-        unsettle(chunk);
+        markChanged(chunk);
     }
 
-    /** The chunk at {@code sequence}, which must be there. */
+    /** The chunk at {@code sequence}, which must exist. */
     Chunk get(long sequence) {
         int slot = (int) sequence & RECENT - 1;
         Chunk chunk = recent[slot];
@@ -70,39 +70,39 @@ final class ChunkTable {
         liveBytes -= chunk.liveBytes;
     }
 
-    /** Adjusts a chunk's live bytes. Call {@link #settle} afterwards. */
+    /** Adjusts a chunk's live bytes. Call {@link #rebucketChangedChunks} afterwards. */
     void addLive(Chunk chunk, int bytes) {
         chunk.liveBytes += bytes;
         liveBytes += bytes;
-        unsettle(chunk);
+        markChanged(chunk);
     }
 
-    /** Adjusts a chunk's number of live log summaries. Call {@link #settle} afterwards. */
+    /** Adjusts a chunk's number of live log summaries. Call {@link #rebucketChangedChunks} afterwards. */
     void addSummary(Chunk chunk, int count) {
         chunk.summaries += count;
-        unsettle(chunk);
+        markChanged(chunk);
     }
 
     /**
      * Moves the changed chunks to their buckets. Called once per batch, because a batch can make thousands of changes.
      */
-    void settle() {
+    void rebucketChangedChunks() {
         for (int i = 0; i < unsettled.size(); i++) {
             Chunk chunk = unsettled.get(i);
             chunk.unsettled = false;
-            settle(chunk);
+            rebucket(chunk);
         }
         unsettled.clear();
     }
 
-    private void unsettle(Chunk chunk) {
+    private void markChanged(Chunk chunk) {
         if (!chunk.unsettled) {
             chunk.unsettled = true;
             unsettled.add(chunk);
         }
     }
 
-    private void settle(Chunk chunk) {
+    private void rebucket(Chunk chunk) {
         int bucket = bucketOf(chunk);
         if (bucket != chunk.bucket) {
             unlink(chunk);
@@ -128,7 +128,7 @@ final class ChunkTable {
         return null;
     }
 
-    /** After {@code chunk} in the order of {@link #emptiest}. */
+    /** The chunk that follows {@code chunk} in the order of {@link #emptiest}. */
     @Nullable
     Chunk nextEmptiest(Chunk chunk) {
         if (chunk.next != null) {
@@ -146,7 +146,7 @@ final class ChunkTable {
     /** Leaves the chunk out of compaction from now on. */
     void markUnreadable(Chunk chunk) {
         chunk.unreadable = true;
-        settle(chunk);
+        rebucket(chunk);
     }
 
     long diskBytes() {

@@ -38,7 +38,7 @@ final class ChunkWriter {
         for (int i = from; i < to; i++) {
             DirectoryRecord record = plan.record(i);
             record.sequence = sequence;
-            if (record.isSummary()) {
+            if (record.hasReplicaState()) {
                 record.origin = sequence;
             }
             owners[i - from] = record.log();
@@ -63,7 +63,7 @@ final class ChunkWriter {
         return rest <= 0 ? 1 : 1 + (rest + piece - 1) / piece;
     }
 
-    /** Bytes that a chunk takes on the disk. */
+    /** The size of a chunk on disk, in bytes. */
     static int diskBytesOf(OrderedStore store, int length, int values) {
         if (values == 1) {
             return store.diskBytes(JournalLayout.CHUNK_KEY_LENGTH, length);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reclaims space as part of each save. It adds the live blocks of the emptiest chunks to the write plan as
- * {@code RELOCATE} records, and moves their log summaries to the replicas' own keys. Later transactions free the
+ * {@code RELOCATE} records, and moves their log summaries to the replicas' state keys. Later transactions free the
  * unreferenced chunks. Owned by the writer thread.
  */
 public final class Compactor {
@@ -47,8 +47,8 @@ public final class Compactor {
     }
 
     /**
-     * Whether the garbage in partly live chunks exceeds half of the live bytes, plus the spare. Dead chunks are freed
-     * without compaction.
+     * Whether the garbage in partly live chunks exceeds half of the live bytes, plus {@link Effort#spareBytes}. Dead
+     * chunks are freed without compaction.
      */
     boolean isDue() {
         return excessBytes() > 0;
@@ -59,13 +59,13 @@ public final class Compactor {
     }
 
     /**
-     * Chooses the chunks that the next {@link #plan} empties, if compaction is due.
+     * Chooses the chunks that the next {@link #planRelocations} empties, if compaction is due.
      *
      * @param batchBytes the size of the batch in the same transaction. The budget grows with it, but only up to the
      *     excess garbage: most chunks soon die anyway, so relocating their blocks would be wasted
      * @return the bytes that the relocation will write
      */
-    long choose(long batchBytes) {
+    long chooseChunks(long batchBytes) {
         chosen.clear();
         if (!isDue()) {
             return 0;
@@ -83,15 +83,15 @@ public final class Compactor {
     }
 
     /** Adds the live blocks of the chosen chunks to the plan, in separate chunks. Only reads the store. */
-    void plan(OrderedStore.Read txn, WritePlan plan) throws LogDbException {
-        plan.cut();
+    void planRelocations(OrderedStore.Read txn, WritePlan plan) throws LogDbException {
+        plan.closeChunk();
         for (int i = 0; i < chosen.size(); i++) {
-            move(txn, plan, chosen.get(i));
+            relocateChunk(txn, plan, chosen.get(i));
         }
-        plan.cut();
+        plan.closeChunk();
     }
 
-    /** Replicas whose newest record moves to their own key. */
+    /** The replicas whose log summary moves from a chunk to the replica's state key. */
     List<ReplicaLog> movedSummaries() {
         return movedSummaries;
     }
@@ -106,7 +106,7 @@ public final class Compactor {
         scratchUsed = 0;
     }
 
-    private void move(OrderedStore.Read txn, WritePlan plan, Chunk chunk) throws LogDbException {
+    private void relocateChunk(OrderedStore.Read txn, WritePlan plan, Chunk chunk) throws LogDbException {
         int before = plan.recordCount();
         try {
             reader.readHead(txn, chunk.sequence);
@@ -145,7 +145,7 @@ public final class Compactor {
         byte @Nullable [] bytes = scratch.byteArray();
         reader.copy(txn, chunk.sequence, record.offset, record.length, bytes, at);
         EntryBlock.parse(bytes, at, record.length, log.groupUid);
-        DirectoryRecord moved = plan.relocation(log);
+        DirectoryRecord moved = plan.draftRelocation(log);
         moved.origin = record.origin;
         moved.first = record.first;
         moved.last = log.end(block) - 1;

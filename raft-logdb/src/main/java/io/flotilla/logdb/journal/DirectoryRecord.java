@@ -26,7 +26,7 @@ final class DirectoryRecord {
     /** First index of the block; 0 without a block. */
     long first;
 
-    /** Last index of the block's live part; of the log for records without a block. */
+    /** The last index of the block's live part. In a record without a block, the last index of the log. */
     long last;
 
     /** Term of the block; 0 without a block. */
@@ -46,7 +46,7 @@ final class DirectoryRecord {
     @Nullable
     ReplicaLog log;
 
-    /** The block's bytes while it is planned, at {@link #bytesOffset}. */
+    /** The array that holds the block at {@link #bytesOffset}, while the record is in a write plan. */
     byte @Nullable [] bytes;
 
     int bytesOffset;
@@ -56,7 +56,7 @@ final class DirectoryRecord {
 
     int fromOffset;
 
-    /** Sequence of the chunk that the record is in. */
+    /** The sequence number of the chunk that holds the record. */
     long sequence;
 
     /** The record's replica. The record must be in a write plan. */
@@ -72,7 +72,7 @@ final class DirectoryRecord {
         return length > 0;
     }
 
-    void carry(EntryBlock block) {
+    void setBlock(EntryBlock block) {
         first = block.firstIndex();
         last = block.lastIndex();
         term = block.term();
@@ -81,7 +81,7 @@ final class DirectoryRecord {
         bytesOffset = block.offset();
     }
 
-    void carryNothing() {
+    void clearBlock() {
         first = 0;
         term = 0;
         length = 0;
@@ -90,21 +90,24 @@ final class DirectoryRecord {
     }
 
     /** Drops the references to the replica and the block. */
-    void release() {
+    void clearReferences() {
         log = null;
         bytes = null;
     }
 
-    boolean isSummary() {
+    boolean hasReplicaState() {
         return type != JournalLayout.RELOCATE;
     }
 
-    /** Writes it into {@code to}, at most {@link JournalLayout#MAX_RECORD_LENGTH} bytes; returns where it ends. */
+    /**
+     * Writes this record into {@code to}, and returns the end offset. Writes at most
+     * {@link JournalLayout#MAX_RECORD_LENGTH} bytes.
+     */
     int encode(byte[] to, int at) {
         to[at] = type;
         int next = Varint.put(to, at + 1, Varint.zigzag(groupId));
         next = Varint.put(to, next, replicaId);
-        if (isSummary()) {
+        if (hasReplicaState()) {
             for (int shift = 0; shift < Long.SIZE; shift += Byte.SIZE) {
                 to[next++] = (byte) (groupUid >>> shift);
             }
@@ -131,27 +134,27 @@ final class DirectoryRecord {
      */
     boolean decode(Varint.Reader from, long chunkSequence) {
         sequence = chunkSequence;
-        type = from.oneByte();
-        groupId = Varint.unzigzag(from.varint());
-        replicaId = from.varint();
-        if (isSummary()) {
-            groupUid = from.fixed();
+        type = from.readByte();
+        groupId = Varint.unzigzag(from.readVarint());
+        replicaId = from.readVarint();
+        if (hasReplicaState()) {
+            groupUid = from.readFixedLong();
             origin = chunkSequence;
-            writeId = from.varint();
-            last = from.varint();
-            base = last - from.varint();
-            baseTerm = from.varint();
-            commit = last - Varint.unzigzag(from.varint());
+            writeId = from.readVarint();
+            last = from.readVarint();
+            base = last - from.readVarint();
+            baseTerm = from.readVarint();
+            commit = last - Varint.unzigzag(from.readVarint());
         } else {
-            origin = chunkSequence - from.varint();
-            last = from.varint();
+            origin = chunkSequence - from.readVarint();
+            last = from.readVarint();
         }
-        carryNothing();
+        clearBlock();
         boolean sound = type >= JournalLayout.APPEND && type <= JournalLayout.REMOVE && replicaId >= 1;
         if (type == JournalLayout.APPEND || type == JournalLayout.RELOCATE) {
-            first = last - from.varint();
-            term = from.varint();
-            long bytesOfBlock = from.varint();
+            first = last - from.readVarint();
+            term = from.readVarint();
+            long bytesOfBlock = from.readVarint();
             length = (int) bytesOfBlock;
             sound &= length > 0 && length == bytesOfBlock;
         }

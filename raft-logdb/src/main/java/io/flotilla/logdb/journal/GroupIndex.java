@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
 final class GroupIndex {
     private final Object lock = new Object();
 
-    /** The first replica of each group; the others follow as siblings. */
+    /** The first replica of each group. The others are linked through {@link ReplicaLog#sibling}. */
     private final Long2ObjectHashMap<ReplicaLog> byGroup = new Long2ObjectHashMap<>();
 
     /** The number of indexed replicas that are removed or not yet written. */
     private int notAlive;
 
-    /** The replica, or null. The writer's thread. */
+    /** The replica, or null. Writer thread only. */
     @Nullable
     ReplicaLog find(long groupId, long replicaId) {
         ReplicaLog log = byGroup.get(groupId);
@@ -36,8 +36,8 @@ final class GroupIndex {
         return log;
     }
 
-    /** Finds or adds the replica. The writer's thread. */
-    ReplicaLog obtain(ReplicaKey key) {
+    /** Finds or adds the replica. Writer thread only. */
+    ReplicaLog findOrAdd(ReplicaKey key) {
         ReplicaLog log = find(key.groupId(), key.replicaId());
         if (log == null) {
             log = new ReplicaLog(key);
@@ -50,7 +50,7 @@ final class GroupIndex {
         return log;
     }
 
-    /** Drops a removed replica to which no chunk refers. The writer's thread. */
+    /** Drops a removed replica to which no chunk refers. Writer thread only. */
     void drop(ReplicaLog dropped) {
         notAlive--;
         synchronized (lock) {
@@ -72,7 +72,7 @@ final class GroupIndex {
         }
     }
 
-    /** Sets whether the replica exists. The writer's thread. */
+    /** Sets whether the replica exists. Writer thread only. */
     void setAlive(ReplicaLog log, boolean alive) {
         if (log.alive != alive) {
             log.alive = alive;
@@ -80,12 +80,12 @@ final class GroupIndex {
         }
     }
 
-    /** Whether any indexed replica is removed, or is first written by the current batch. The writer's thread. */
+    /** Whether any indexed replica is removed, or is first written by the current batch. Writer thread only. */
     boolean hasTombstones() {
         return notAlive > 0;
     }
 
-    /** Every replica, in no order. The writer's thread. */
+    /** Every replica, in no order. Writer thread only. */
     List<ReplicaLog> all() {
         List<ReplicaLog> result = new ArrayList<>();
         for (ReplicaLog first : byGroup.values()) {
@@ -98,7 +98,7 @@ final class GroupIndex {
 
     /**
      * Publishes a committed plan. Each replica is updated along with its newest record, while both are in the CPU
-     * cache. The writer's thread.
+     * cache. Writer thread only.
      *
      * @param written the plan's chunks
      */
@@ -155,7 +155,7 @@ final class GroupIndex {
     RecoveredLog recover(ReplicaKey key) {
         synchronized (lock) {
             ReplicaLog log = find(key.groupId(), key.replicaId());
-            return log == null || !log.alive ? null : log.recovered();
+            return log == null || !log.alive ? null : log.toRecoveredLog();
         }
     }
 
@@ -170,14 +170,14 @@ final class GroupIndex {
                 log.reset();
             }
             default -> {
-                // the new base is published with the terms
+                // nothing to do: the log's new base index is published along with its terms
             }
         }
     }
 
     private static void append(ReplicaLog log, DirectoryRecord record, Chunk chunk, ChunkTable chunks) {
         while (log.lastFirst() >= record.first) {
-            kill(log, log.blockCount() - 1, chunks);
+            markBlockDead(log, log.blockCount() - 1, chunks);
             log.dropLast();
         }
         log.add(record.first, record.sequence, record.offset, record.length);
@@ -191,7 +191,7 @@ final class GroupIndex {
     private static void relocate(ReplicaLog log, DirectoryRecord record, Chunk chunk, ChunkTable chunks) {
         int i = log.blockAt(record.first, record.fromSequence, record.fromOffset);
         if (i >= 0) {
-            kill(log, i, chunks);
+            markBlockDead(log, i, chunks);
             log.move(i, record.sequence, record.offset);
             chunks.addLive(chunk, record.length + JournalLayout.ESTIMATED_RECORD_BYTES);
         }
@@ -199,7 +199,7 @@ final class GroupIndex {
 
     private static void dropBlocks(ReplicaLog log, ChunkTable chunks) {
         while (log.blockCount() > 0) {
-            kill(log, log.blockCount() - 1, chunks);
+            markBlockDead(log, log.blockCount() - 1, chunks);
             log.dropLast();
         }
     }
@@ -217,13 +217,16 @@ final class GroupIndex {
         log.commit = staged.commit;
         log.writeId = staged.writeId;
         while (log.blockCount() > 0 && log.end(0) <= log.terms.firstIndex()) {
-            kill(log, 0, chunks);
+            markBlockDead(log, 0, chunks);
             log.dropFirst();
         }
         moveSummary(log, staged.summarySequence, staged.summaryOrigin, chunks);
     }
 
-    /** The newest record of a replica is now in another chunk, or in its own key (0). */
+    /**
+     * Records that a replica's newest log summary is now in chunk {@code sequence}; 0 means under the replica's state
+     * key.
+     */
     static void moveSummary(ReplicaLog log, long sequence, long origin, ChunkTable chunks) {
         if (log.summarySequence != 0) {
             chunks.addSummary(chunks.get(log.summarySequence), -1);
@@ -245,11 +248,11 @@ final class GroupIndex {
         }
     }
 
-    private static void kill(ReplicaLog log, int block, ChunkTable chunks) {
+    private static void markBlockDead(ReplicaLog log, int block, ChunkTable chunks) {
         chunks.addLive(chunks.get(log.sequence(block)), -(log.length(block) + JournalLayout.ESTIMATED_RECORD_BYTES));
     }
 
-    /** The staged state of a replica that the batch touches. The writer's thread. */
+    /** The staged state of a replica that the batch touches. Writer thread only. */
     static StagedLog staged(ReplicaLog log) {
         StagedLog staged = log.staged;
         if (staged == null) {

@@ -36,10 +36,13 @@ final class Journal {
 
     private static final int BYTES_PER_FREED_CHUNK = 16 * 1024;
 
-    /** Bytes that one transaction frees at most: LMDB writes a number for every page that is freed. */
+    /** The maximum bytes that one transaction frees. Freeing has a cost: LMDB writes the number of every freed page. */
     private static final int MAX_FREED_BYTES = 8 << 20;
 
-    /** Plus this multiple of the bytes written, so that freeing keeps up and the store does not grow without bound. */
+    /**
+     * Raises {@link #MAX_FREED_BYTES} by this multiple of the bytes written, so that freeing keeps up and the store
+     * does not grow without bound.
+     */
     private static final int FREED_PER_WRITTEN = 3;
 
     /** A transaction's overhead beyond its blocks: tree pages and replica states. */
@@ -55,7 +58,7 @@ final class Journal {
     private final ChunkWriter writer;
     private final Compactor compactor;
 
-    /** A pool of idle readers. Those that do not fit are garbage collected. */
+    /** A pool of idle readers. If it is full, a returned reader is discarded. */
     private final ManyToManyConcurrentArrayQueue<ChunkReader> idleReaders =
             new ManyToManyConcurrentArrayQueue<>(MAX_IDLE_READERS);
 
@@ -64,7 +67,7 @@ final class Journal {
     private final List<Chunk> freed = new ArrayList<>();
     private final List<Chunk> written = new ArrayList<>();
     private final List<ReplicaLog> freedOwners = new ArrayList<>();
-    /** Null once released, as is {@link #records}. */
+    /** The logs found at open time. {@link #releaseRecovered} sets this field and {@link #records} to null. */
     private volatile @Nullable List<RecoveredLog> recovered;
 
     private volatile @Nullable SortedMap<String, byte[]> records;
@@ -74,7 +77,7 @@ final class Journal {
     /** The number of the last commit, as stored in the header. */
     private long commitNumber;
 
-    /** Published for statistics. */
+    /** Volatile, so that other threads can read the statistics. */
     private volatile long commits;
 
     private volatile long liveBytes;
@@ -93,7 +96,7 @@ final class Journal {
         records = recovery.records();
         recovered = index.all().stream()
                 .filter(log -> log.alive)
-                .map(ReplicaLog::recovered)
+                .map(ReplicaLog::toRecoveredLog)
                 .sorted(Comparator.<RecoveredLog>comparingLong(log -> log.key().groupId())
                         .thenComparingLong(log -> log.key().replicaId()))
                 .toList();
@@ -161,7 +164,7 @@ final class Journal {
         }
     }
 
-    /** Commits since opening. */
+    /** The number of commits since the journal was opened. */
     long commits() {
         return commits;
     }
@@ -171,7 +174,7 @@ final class Journal {
         return liveBytes;
     }
 
-    /** Bytes on the disk of all chunks; the writer's thread. */
+    /** The total size of all chunks on disk. Writer thread only. */
     long chunkBytes() {
         return chunks.diskBytes();
     }
@@ -201,9 +204,9 @@ final class Journal {
 
     private void commit(WriteBatch batch) throws LogDbException {
         try {
-            MetadataRecords.check(key, batch.records());
+            MetadataRecords.checkKeyLengths(key, batch.records());
             plan.add(batch);
-            plan.cut();
+            plan.closeChunk();
         } catch (IllegalArgumentException e) {
             clear();
             throw e;
@@ -211,8 +214,8 @@ final class Journal {
         try {
             try (OrderedStore.Write txn = begin()) {
                 sum.begin();
-                compactor.plan(txn, plan);
-                free(txn);
+                compactor.planRelocations(txn, plan);
+                freeDeadChunks(txn);
                 MetadataRecords.write(txn, key, batch.records(), sum);
                 writeChunks(txn);
                 writeStates(txn);
@@ -229,25 +232,25 @@ final class Journal {
     }
 
     /**
-     * Begins a transaction for the batch and its relocations. If both do not fit, only the minimum is relocated, which
-     * the reserve covers.
+     * Begins a transaction for the batch and its relocations. If there is no space for both, it relocates only a
+     * minimum, which fits in the store's reserved space.
      */
     private OrderedStore.Write begin() throws LogDbException {
         boolean makesSpace = plan.blockBytes() == 0;
         long bytes = plan.blockBytes() + TRANSACTION_BYTES;
-        long moved = compactor.choose(plan.blockBytes());
+        long moved = compactor.chooseChunks(plan.blockBytes());
         if (moved > 0 && !makesSpace) {
             try {
                 return store.beginWrite(bytes + moved, false);
             } catch (StoreFullException e) {
-                compactor.choose(0);
+                compactor.chooseChunks(0);
             }
         }
         return store.beginWrite(bytes, makesSpace);
     }
 
     /** Deletes dead chunks, to which no published location refers. */
-    private void free(OrderedStore.Write txn) throws LogDbException {
+    private void freeDeadChunks(OrderedStore.Write txn) throws LogDbException {
         long written = plan.blockBytes();
         long maxChunks = MAX_FREED_CHUNKS + written / BYTES_PER_FREED_CHUNK;
         long maxBytes = MAX_FREED_BYTES + written * FREED_PER_WRITTEN;
@@ -303,7 +306,7 @@ final class Journal {
             if (staged.stateChanged) {
                 staged.summarySequence = 0;
                 staged.summaryOrigin = nextSequence++;
-                state.take(log, staged);
+                state.copyFrom(log, staged);
                 putState(txn, log);
             } else if (staged.removed) {
                 deleteState(txn, log);
@@ -313,7 +316,7 @@ final class Journal {
         for (int i = 0; i < logs.size(); i++) {
             ReplicaLog log = logs.get(i);
             if (log.staged == null) {
-                state.take(log);
+                state.copyFrom(log);
                 putState(txn, log);
             }
         }
@@ -368,7 +371,7 @@ final class Journal {
                 index.drop(log);
             }
         }
-        chunks.settle();
+        chunks.rebucketChangedChunks();
         commits = ++commitCount;
         commitNumber++;
         liveBytes = chunks.liveBytes();
@@ -395,7 +398,7 @@ final class Journal {
             }
             key.putByte(0, (byte) 0);
             txn.scan(key, 1, (found, any) -> {
-                throw StoreHeader.foreign(store.name(), "another application's LMDB database");
+                throw StoreHeader.foreignStoreError(store.name(), "another application's LMDB database");
             });
         }
         try (OrderedStore.Write txn = store.beginWrite(TRANSACTION_BYTES, true)) {

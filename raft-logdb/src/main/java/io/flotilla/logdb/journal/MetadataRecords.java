@@ -19,13 +19,13 @@ final class MetadataRecords {
     private MetadataRecords() {}
 
     /** Refuses keys that are too long. */
-    static void check(MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes) {
+    static void checkKeyLengths(MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes) {
         for (int i = 0; i < writes.size(); i++) {
             JournalLayout.metadataKey(key, writes.get(i).key());
         }
     }
 
-    /** Writes and deletes, in order. */
+    /** Applies the record writes and deletions in order. */
     static void write(
             OrderedStore.Write txn, MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes, StoreChecksum sum)
             throws LogDbException {
@@ -55,7 +55,7 @@ final class MetadataRecords {
         for (String name : names) {
             DirectBuffer value = txn.get(key, JournalLayout.metadataKey(key, name));
             if (value != null) {
-                found.put(name, content(name.getBytes(StandardCharsets.UTF_8), value, storeName));
+                found.put(name, verifiedContent(name.getBytes(StandardCharsets.UTF_8), value, storeName));
             }
         }
         return found;
@@ -66,7 +66,7 @@ final class MetadataRecords {
      *
      * @throws LogDbException if the checksum over name and content does not match
      */
-    static byte[] content(byte[] name, DirectBuffer value, String storeName) throws LogDbException {
+    static byte[] verifiedContent(byte[] name, DirectBuffer value, String storeName) throws LogDbException {
         String what = "record " + new String(name, StandardCharsets.UTF_8);
         if (value.capacity() < JournalLayout.METADATA_CONTENT) {
             throw Recovery.corrupt(storeName, what, "at least 4 bytes", value.capacity());

@@ -24,7 +24,10 @@ final class ReadRange {
     private int[] offsets = new int[4];
     private int[] lengths = new int[4];
 
-    /** Entries {@code [low, high)}, at least one block, then as many as fit {@code maxBytes}. */
+    /**
+     * Creates a read of entries {@code [low, high)}. It returns at least one block, and more while they fit in
+     * {@code maxBytes}.
+     */
     ReadRange(ReplicaKey key, long low, long high, int maxBytes) {
         this.key = key;
         this.low = low;
@@ -57,7 +60,7 @@ final class ReadRange {
             byte[] bytes = new byte[lengths[i]];
             try {
                 reader.copy(txn, sequences[i], offsets[i], lengths[i], bytes, 0);
-                blocks.add(live(EntryBlock.parse(bytes, 0, bytes.length, groupUid), i));
+                blocks.add(livePartOf(EntryBlock.parse(bytes, 0, bytes.length, groupUid), i));
             } catch (LogDbException | CorruptBlockException e) {
                 throw new LogDbException(
                         LogDbException.Reason.CORRUPT,
@@ -69,7 +72,7 @@ final class ReadRange {
         return blocks;
     }
 
-    private EntryBlock live(EntryBlock block, int i) {
+    private EntryBlock livePartOf(EntryBlock block, int i) {
         if (block.firstIndex() != firsts[i] || block.lastIndex() < ends[i] - 1 || block.term() != terms[i]) {
             throw new CorruptBlockException("expected entries " + firsts[i] + ".." + (ends[i] - 1) + " of term "
                     + terms[i] + ", found " + block);

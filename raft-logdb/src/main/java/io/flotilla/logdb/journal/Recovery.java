@@ -59,7 +59,7 @@ final class Recovery {
     private final ChunkReader reader;
     private final UnsafeBuffer key;
 
-    /** Of the values found so far. */
+    /** The checksum of the values scanned so far. */
     private final StoreChecksum sum = new StoreChecksum(0);
 
     private final Map<ReplicaLog, List<Found>> blocks = new HashMap<>();
@@ -74,7 +74,7 @@ final class Recovery {
     /** The sequence of the last value visited. */
     private long lastChunkSequence;
 
-    /** The continuation values that the last chunk still needs. */
+    /** The number of continuation values still expected for the last chunk. */
     private int continuations;
 
     Recovery(OrderedStore store, GroupIndex index, ChunkTable chunks, UnsafeBuffer key) {
@@ -97,7 +97,7 @@ final class Recovery {
         }
         List<ReplicaLog> logs = index.all();
         for (ReplicaLog log : logs) {
-            assemble(log);
+            rebuildLog(log);
         }
         // LMDB's pages have no checksums, so a damaged or stale page can hide half of a store.
         if (sum.value() != expectedSum) {
@@ -106,7 +106,7 @@ final class Recovery {
                     Long.toHexString(expectedSum),
                     Long.toHexString(sum.value()) + ": a value is missing or stale");
         }
-        chunks.settle();
+        chunks.rebucketChangedChunks();
     }
 
     /** The first sequence above all those in the store. */
@@ -114,7 +114,6 @@ final class Recovery {
         return nextSequence;
     }
 
-    /** The metadata records. */
     SortedMap<String, byte[]> records() {
         return records;
     }
@@ -123,12 +122,12 @@ final class Recovery {
         switch (found.capacity() == 0 ? 0 : found.getByte(0)) {
             case JournalLayout.STATE_KEY -> {
                 checkKey(found, "state", JournalLayout.STATE_KEY_LENGTH);
-                state(found, value);
+                readState(found, value);
             }
-            case JournalLayout.METADATA_KEY -> metadata(found, value);
+            case JournalLayout.METADATA_KEY -> readMetadata(found, value);
             case JournalLayout.CHUNK_KEY -> {
                 checkKey(found, "chunk", JournalLayout.CHUNK_KEY_LENGTH);
-                chunk(found, value);
+                readChunk(found, value);
             }
             default -> throw corrupt("key", "a key type of format version " + JournalLayout.VERSION, found.getByte(0));
         }
@@ -141,7 +140,7 @@ final class Recovery {
         }
     }
 
-    private void state(DirectBuffer found, DirectBuffer value) throws LogDbException {
+    private void readState(DirectBuffer found, DirectBuffer value) throws LogDbException {
         long groupId = found.getLong(1, ByteOrder.BIG_ENDIAN);
         long replicaId = found.getLong(9, ByteOrder.BIG_ENDIAN);
         StateRecord state = new StateRecord();
@@ -150,7 +149,7 @@ final class Recovery {
             throw corrupt("state of [" + groupId + ":" + replicaId + "]", "a valid record", fault);
         }
         sum.add(JournalLayout.STATE_KEY, value.getInt(JournalLayout.STATE_CRC, LE));
-        ReplicaLog log = index.obtain(new ReplicaKey(groupId, replicaId));
+        ReplicaLog log = index.findOrAdd(new ReplicaKey(groupId, replicaId));
         log.term = state.term;
         log.vote = state.vote;
         log.summaryOrigin = state.origin;
@@ -158,47 +157,47 @@ final class Recovery {
         nextSequence = Math.max(nextSequence, state.origin + 1);
     }
 
-    private void metadata(DirectBuffer found, DirectBuffer value) throws LogDbException {
+    private void readMetadata(DirectBuffer found, DirectBuffer value) throws LogDbException {
         byte[] name = new byte[found.capacity() - 1];
         found.getBytes(1, name);
-        byte[] content = MetadataRecords.content(name, value, store.name());
+        byte[] content = MetadataRecords.verifiedContent(name, value, store.name());
         sum.add(JournalLayout.METADATA_KEY, value.getInt(0, LE));
         records.put(new String(name, StandardCharsets.UTF_8), content);
     }
 
-    private void chunk(DirectBuffer found, DirectBuffer value) throws LogDbException {
+    private void readChunk(DirectBuffer found, DirectBuffer value) throws LogDbException {
         long sequence = JournalLayout.sequenceOf(found.getLong(0, ByteOrder.BIG_ENDIAN));
         if (continuations > 0) {
             if (sequence != lastChunkSequence + 1) {
                 throw corrupt("chunk", "continuation at sequence " + (lastChunkSequence + 1), "sequence " + sequence);
             }
             continuations--;
-            seen(sequence);
+            onSequenceFound(sequence);
             return;
         }
         reader.parseHead(value, sequence);
         sum.add(JournalLayout.CHUNK_KEY, sequence);
         int values = reader.values();
         continuations = values - 1;
-        seen(sequence);
+        onSequenceFound(sequence);
         ReplicaLog[] owners = new ReplicaLog[reader.recordCount()];
         for (int i = 0; reader.next(record); i++) {
-            owners[i] = accept(sequence);
+            owners[i] = acceptRecord(sequence);
         }
         Chunk chunk = new Chunk(sequence, values, ChunkWriter.diskBytesOf(store, reader.length(), values), owners);
         chunks.add(chunk);
     }
 
-    private void seen(long sequence) {
+    private void onSequenceFound(long sequence) {
         lastChunkSequence = sequence;
         nextSequence = Math.max(nextSequence, sequence + 1);
     }
 
-    private ReplicaLog accept(long sequence) {
-        ReplicaLog log = index.obtain(new ReplicaKey(record.groupId, record.replicaId));
+    private ReplicaLog acceptRecord(long sequence) {
+        ReplicaLog log = index.findOrAdd(new ReplicaKey(record.groupId, record.replicaId));
         log.storedRecords++;
-        if (record.isSummary()) {
-            summary(log, sequence);
+        if (record.hasReplicaState()) {
+            adoptSummaryIfNewer(log, sequence);
         }
         if (record.hasBlock()) {
             blocks.computeIfAbsent(log, any -> new ArrayList<>()).add(new Found(record, sequence));
@@ -207,10 +206,10 @@ final class Recovery {
     }
 
     /**
-     * Adopts the record's summary unless a newer one is known. At equal origins, the one under the replica's own key
-     * wins.
+     * Adopts the current record's log summary unless a newer one is known. If both have the same origin, the summary
+     * under the replica's state key wins.
      */
-    private void summary(ReplicaLog log, long sequence) {
+    private void adoptSummaryIfNewer(ReplicaLog log, long sequence) {
         StateRecord known = summaries.get(log);
         if (known != null
                 && (known.origin > record.origin || (known.origin == record.origin && log.summarySequence == 0))) {
@@ -230,7 +229,7 @@ final class Recovery {
         log.summaryOrigin = record.origin;
     }
 
-    private void assemble(ReplicaLog log) throws LogDbException {
+    private void rebuildLog(ReplicaLog log) throws LogDbException {
         StateRecord summary = summaries.get(log);
         if (summary == null) {
             throw corrupt("log of " + log.key, "a log summary", "only relocated blocks");
@@ -248,7 +247,7 @@ final class Recovery {
         log.commit = summary.commit;
         log.writeId = summary.writeId;
         log.terms = new TermRuns(summary.base, summary.baseTerm);
-        List<Found> live = liveOf(blocks.getOrDefault(log, new ArrayList<>()), summary);
+        List<Found> live = liveBlocks(blocks.getOrDefault(log, new ArrayList<>()), summary);
         long end = summary.base + 1;
         for (Found block : live) {
             if (block.last < end) {
@@ -265,8 +264,8 @@ final class Recovery {
         }
     }
 
-    /** The blocks that no later one has replaced, cut where the log ends. */
-    private static List<Found> liveOf(List<Found> found, StateRecord summary) {
+    /** Returns the blocks that no later block has overwritten, truncated at the log's last index. */
+    private static List<Found> liveBlocks(List<Found> found, StateRecord summary) {
         List<Found> live = new ArrayList<>(found.size());
         found.sort(BY_ORIGIN);
         for (Found block : found) {

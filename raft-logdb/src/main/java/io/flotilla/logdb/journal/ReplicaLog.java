@@ -39,10 +39,13 @@ final class ReplicaLog {
     /** False before the first write and after a removal; set by {@link GroupIndex#setAlive}. */
     boolean alive;
 
-    /** Chunk that holds the newest record; 0 when the state in its own key is the newest, or when there is nothing. */
+    /**
+     * The sequence number of the chunk that holds the newest log summary; 0 if that summary is under the replica's
+     * state key, or does not exist.
+     */
     long summarySequence;
 
-    /** Origin of the newest record. */
+    /** The {@link DirectoryRecord#origin} of the newest log summary. */
     long summaryOrigin;
 
     /** The number of this replica's records in stored chunks, live or not. */
@@ -52,7 +55,7 @@ final class ReplicaLog {
     @Nullable
     StagedLog staged;
 
-    /** Whether the current transaction moves the log summary to the replica's own key. */
+    /** Whether the current transaction moves the log summary to the replica's state key. */
     boolean summaryMoves;
 
     /** The number of this replica's records in the chunks that the current transaction frees. */
@@ -67,7 +70,7 @@ final class ReplicaLog {
     private int head;
     private int tail;
 
-    /** First index of the last block; 0 without one. */
+    /** The first index of the last block; 0 if there are no blocks. */
     private long lastFirst;
 
     ReplicaLog(ReplicaKey key) {
@@ -76,7 +79,7 @@ final class ReplicaLog {
         replicaId = key.replicaId();
     }
 
-    RecoveredLog recovered() {
+    RecoveredLog toRecoveredLog() {
         return new RecoveredLog(key, groupUid, new HardState(term, vote, commit), terms.copy(), writeId);
     }
 
@@ -84,17 +87,17 @@ final class ReplicaLog {
         return tail - head;
     }
 
-    /** First index of block {@code i} of {@code [0, blockCount)}; the log may begin later. */
+    /** The first index of block {@code i}, where {@code 0 <= i < blockCount}. That index may already be compacted. */
     long first(int i) {
         return blocks[(head + i) * STRIDE];
     }
 
-    /** Index after the last live one of block {@code i}. */
+    /** The last live index of block {@code i}, plus one. */
     long end(int i) {
         return head + i + 1 < tail ? first(i + 1) : terms.lastIndex() + 1;
     }
 
-    /** First index of the last block; 0 without one. */
+    /** The first index of the last block; 0 if there are no blocks. */
     long lastFirst() {
         return lastFirst;
     }
@@ -116,12 +119,12 @@ final class ReplicaLog {
         if (index < terms.firstIndex() || index > terms.lastIndex()) {
             return -1;
         }
-        return floor(index) - head;
+        return floorPosition(index) - head;
     }
 
     /** The block that begins at {@code first} and is stored at this location; -1 if no live block does. */
     int blockAt(long first, long sequence, int offset) {
-        int i = floor(first) - head;
+        int i = floorPosition(first) - head;
         boolean same = i >= 0 && first(i) == first && sequence(i) == sequence && offset(i) == offset;
         return same ? i : -1;
     }
@@ -191,7 +194,7 @@ final class ReplicaLog {
     }
 
     /** Position of the last block that begins at or before {@code index}; {@code head - 1} if all begin later. */
-    private int floor(long index) {
+    private int floorPosition(long index) {
         int low = head;
         int high = tail;
         while (low < high) {

@@ -15,7 +15,7 @@ final class StagedLog {
     /** The chunk of the batch that holds the replica's newest record so far; -1 for none. */
     int chunk;
 
-    /** The number of that record in the plan; -1 for none. */
+    /** The position of the replica's newest record in the plan; -1 for none. */
     int newest;
 
     /** Where the newest record will be, as in {@link ReplicaLog#summarySequence}; known once the chunks are written. */
@@ -45,8 +45,8 @@ final class StagedLog {
     long lastTerm;
 
     /**
-     * The terms after the batch. Null while they follow from the published terms, the appended blocks and {@link
-     * #base}.
+     * The terms after the batch. Null as long as they can be derived from the published terms, the appended blocks and
+     * {@link #base}.
      */
     @Nullable
     TermRuns terms;
@@ -131,7 +131,7 @@ final class StagedLog {
         return block.firstIndex() == last + 1 && block.term() >= lastTerm;
     }
 
-    /** The block replaces everything from its first index on. */
+    /** Appends a block, replacing all entries from its first index on. */
     void append(EntryBlock block) {
         TermRuns copy = terms;
         if (copy != null) {

@@ -8,7 +8,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** The value under a replica's own key: term, vote and log summary. Mutable and reused. */
+/** The value under a replica's state key: term, vote and log summary. Mutable and reused. */
 final class StateRecord {
     private final UnsafeBuffer bytes = new UnsafeBuffer(new byte[JournalLayout.STATE_LENGTH]);
     private long groupId;
@@ -25,8 +25,8 @@ final class StateRecord {
     long last;
 
     /** Copies a replica's published state. */
-    void take(ReplicaLog log) {
-        owner(log);
+    void copyFrom(ReplicaLog log) {
+        setReplica(log);
         removed = !log.alive;
         groupUid = log.groupUid;
         term = log.term;
@@ -40,8 +40,8 @@ final class StateRecord {
     }
 
     /** Copies a replica's state after the current batch. */
-    void take(ReplicaLog log, StagedLog staged) {
-        owner(log);
+    void copyFrom(ReplicaLog log, StagedLog staged) {
+        setReplica(log);
         removed = false;
         groupUid = staged.groupUid;
         term = staged.term;
@@ -54,7 +54,10 @@ final class StateRecord {
         last = staged.last;
     }
 
-    /** Writes it into {@code to}, of {@link JournalLayout#STATE_LENGTH} bytes; returns its checksum. */
+    /**
+     * Writes this record into {@code to}, which has {@link JournalLayout#STATE_LENGTH} bytes. Returns the record's
+     * checksum.
+     */
     int encode(MutableDirectBuffer to) {
         bytes.putInt(0, JournalLayout.VALUE_VERSION, LE);
         bytes.putByte(JournalLayout.STATE_FLAGS, removed ? JournalLayout.STATE_FLAG_REMOVED : 0);
@@ -115,7 +118,7 @@ final class StateRecord {
         return crc(bytes.byteArray(), groupId, replicaId);
     }
 
-    private void owner(ReplicaLog log) {
+    private void setReplica(ReplicaLog log) {
         groupId = log.groupId;
         replicaId = log.replicaId;
     }

@@ -8,7 +8,7 @@ import org.agrona.DirectBuffer;
 
 /**
  * An incremental checksum over all values, kept in the header. It detects missing, stale and resurrected values, which
- * their own checksums cannot. Owned by the writer thread.
+ * per-value checksums cannot detect. Owned by the writer thread.
  */
 final class StoreChecksum {
     /** The sum as of the last commit. */

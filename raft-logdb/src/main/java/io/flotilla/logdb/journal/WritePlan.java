@@ -24,7 +24,7 @@ final class WritePlan {
     private final List<StagedLog> stagedPool = new ArrayList<>();
     private final List<ReplicaLog> touched = new ArrayList<>();
 
-    /** Index after the last record of each chunk. */
+    /** For each chunk, the position in the plan after its last record. */
     private final IntArrayList chunkEnds = new IntArrayList();
 
     private int recordCount;
@@ -58,19 +58,19 @@ final class WritePlan {
         }
     }
 
-    /** A record for a block that moves; the caller fills it and hands it to {@link #addRelocation}. */
-    DirectoryRecord relocation(ReplicaLog log) {
-        return draft(log, JournalLayout.RELOCATE);
+    /** Returns a record for relocating a block. The caller fills it and hands it to {@link #addRelocation}. */
+    DirectoryRecord draftRelocation(ReplicaLog log) {
+        return draftRecord(log, JournalLayout.RELOCATE);
     }
 
     void addRelocation(DirectoryRecord record) {
-        place(record, false);
+        addToChunk(record, false);
     }
 
     /** Discards the relocations from record {@code count} on. */
     void truncateTo(int count) {
         for (int i = count; i < recordCount; i++) {
-            records.get(i).release();
+            records.get(i).clearReferences();
             blockBytes -= records.get(i).length;
         }
         recordCount = count;
@@ -85,7 +85,7 @@ final class WritePlan {
     }
 
     /** Closes the open chunk. Later records go into a new one. */
-    void cut() {
+    void closeChunk() {
         if (openChunkBytes > 0) {
             chunkEnds.addInt(recordCount);
             openChunkBytes = 0;
@@ -100,12 +100,12 @@ final class WritePlan {
         return records.get(i);
     }
 
-    /** Number of chunks, once {@link #cut}. */
+    /** The number of chunks. Call {@link #closeChunk} first. */
     int chunkCount() {
         return chunkEnds.size();
     }
 
-    /** Index after the last record of a chunk. */
+    /** The position in the plan after the chunk's last record. */
     int chunkEnd(int chunk) {
         return chunkEnds.getInt(chunk);
     }
@@ -118,7 +118,9 @@ final class WritePlan {
         return touched.get(i);
     }
 
-    /** Whether a touched replica has no record, because at most its state changes. */
+    /**
+     * Whether the batch touches a replica without changing its log, so that the plan has no record for that replica.
+     */
     boolean hasStateOnlyChanges() {
         return replicasWithRecords < touched.size();
     }
@@ -128,7 +130,7 @@ final class WritePlan {
         return changesStates;
     }
 
-    /** Bytes of all blocks. */
+    /** The total size of all blocks in the plan. */
     long blockBytes() {
         return blockBytes;
     }
@@ -136,7 +138,7 @@ final class WritePlan {
     /** Empties the plan, and drops touched replicas that do not exist and have no stored records. */
     void clear() {
         for (int i = 0; i < recordCount; i++) {
-            records.get(i).release();
+            records.get(i).clearReferences();
         }
         for (int i = 0; i < touched.size(); i++) {
             ReplicaLog log = touched.get(i);
@@ -167,13 +169,13 @@ final class WritePlan {
         StagedLog staged = stage(log);
         staged.remove();
         changesStates = true;
-        DirectoryRecord record = draft(log, JournalLayout.REMOVE);
-        record.carryNothing();
-        summary(record, staged, false);
+        DirectoryRecord record = draftRecord(log, JournalLayout.REMOVE);
+        record.clearBlock();
+        addWithSummary(record, staged, false);
     }
 
     private void add(LogWrite write) {
-        ReplicaLog log = index.obtain(write.key());
+        ReplicaLog log = index.findOrAdd(write.key());
         StagedLog staged = stage(log);
         staged.accept(write);
         changesStates |= staged.stateChanged;
@@ -193,9 +195,9 @@ final class WritePlan {
         compact(log, staged, write.compactTo());
         if (!staged.stateChanged || start != null) {
             boolean empty = staged.base == staged.last;
-            DirectoryRecord record = draft(log, empty ? JournalLayout.RESET : JournalLayout.COMPACT_PREFIX);
-            record.carryNothing();
-            summary(record, staged, false);
+            DirectoryRecord record = draftRecord(log, empty ? JournalLayout.RESET : JournalLayout.COMPACT_PREFIX);
+            record.clearBlock();
+            addWithSummary(record, staged, false);
         }
     }
 
@@ -205,15 +207,16 @@ final class WritePlan {
             throw new IllegalArgumentException(log.key + " " + block + " does not follow index " + staged.last);
         }
         if (!grows || compactTo > log.terms.lastIndex()) {
-            materialize(log, staged); // before this block, which is not among the records yet
+            // Copy the terms as they are before this block, which has no record in the plan yet.
+            materializeTerms(log, staged);
         }
         staged.append(block);
         compact(log, staged, compactTo);
         boolean conflicts = staged.chunk == chunkEnds.size() && (!grows || staged.emptiedHere);
         staged.emptiedHere = false;
-        DirectoryRecord record = draft(log, JournalLayout.APPEND);
-        record.carry(block);
-        summary(record, staged, conflicts);
+        DirectoryRecord record = draftRecord(log, JournalLayout.APPEND);
+        record.setBlock(block);
+        addWithSummary(record, staged, conflicts);
     }
 
     private void compact(ReplicaLog log, StagedLog staged, long compactTo) {
@@ -223,14 +226,14 @@ final class WritePlan {
         if (staged.terms == null && compactTo <= log.terms.lastIndex()) {
             staged.compactTo(compactTo, log.terms.termAt(compactTo));
         } else {
-            TermRuns terms = materialize(log, staged);
+            TermRuns terms = materializeTerms(log, staged);
             terms.compactTo(compactTo);
             staged.compactTo(compactTo, terms.termAt(compactTo));
         }
     }
 
-    /** The terms with everything that the batch has added so far, as a copy. */
-    private TermRuns materialize(ReplicaLog log, StagedLog staged) {
+    /** Returns the staged copy of the log's terms, including all entries that the batch has added so far. */
+    private TermRuns materializeTerms(ReplicaLog log, StagedLog staged) {
         TermRuns terms = staged.terms;
         if (terms == null) {
             terms = log.terms.copy();
@@ -257,8 +260,8 @@ final class WritePlan {
         return staged;
     }
 
-    /** The record after the last one; it counts once it is {@link #place}d. */
-    private DirectoryRecord draft(ReplicaLog log, byte type) {
+    /** Returns the next unused record. It becomes part of the plan only in {@link #addToChunk}. */
+    private DirectoryRecord draftRecord(ReplicaLog log, byte type) {
         if (recordCount == records.size()) {
             records.add(new DirectoryRecord());
         }
@@ -270,7 +273,7 @@ final class WritePlan {
         return record;
     }
 
-    private void summary(DirectoryRecord record, StagedLog staged, boolean ownChunk) {
+    private void addWithSummary(DirectoryRecord record, StagedLog staged, boolean ownChunk) {
         record.groupUid = staged.groupUid;
         record.writeId = staged.writeId;
         record.last = staged.last;
@@ -281,15 +284,15 @@ final class WritePlan {
             replicasWithRecords++;
         }
         staged.newest = recordCount;
-        place(record, ownChunk);
+        addToChunk(record, ownChunk);
         staged.chunk = chunkEnds.size();
     }
 
     /** Puts the draft into the open chunk, or into a new one. */
-    private void place(DirectoryRecord record, boolean ownChunk) {
+    private void addToChunk(DirectoryRecord record, boolean ownChunk) {
         int needed = JournalLayout.MAX_RECORD_LENGTH + record.length;
         if (ownChunk || openChunkBytes + needed > JournalLayout.MAX_VALUE_LENGTH) {
-            cut();
+            closeChunk();
         }
         if (openChunkBytes == 0) {
             openChunkBytes = JournalLayout.CHUNK_HEAD_LENGTH;

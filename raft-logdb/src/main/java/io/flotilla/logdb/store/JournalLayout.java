@@ -78,7 +78,7 @@ public final class JournalLayout {
     public static final int STATE_KEY_LENGTH = 17;
     public static final int CHUNK_KEY_LENGTH = 8;
 
-    /** Longest key that the map takes. */
+    /** The maximum key length of the ordered store, in bytes. */
     public static final int MAX_KEY_LENGTH = 511;
 
     static final long STORE_MAGIC = 0x314C4E524A544C46L; // "FLTJRNL1"
@@ -127,7 +127,10 @@ public final class JournalLayout {
     public static final int CONTINUATION_SEQUENCE = 8;
     public static final int CONTINUATION_HEAD_LENGTH = 16;
 
-    /** Longest value: with its page header it fills 64 pages of 4 KiB, so freed space never needs longer runs. */
+    /**
+     * The maximum value length. With its page header, such a value fills 64 pages of 4 KiB, so reusing freed space
+     * never needs more contiguous pages than that.
+     */
     public static final int MAX_VALUE_LENGTH = 64 * 4096 - 16;
 
     static final int RECORD_UID_LENGTH = 8;
@@ -141,15 +144,15 @@ public final class JournalLayout {
     /** The estimated size of a record, which counts as live along with its block. */
     public static final int ESTIMATED_RECORD_BYTES = 24;
 
-    /** A block, replacing everything of the replica from its first index on. */
+    /** Record type: a block that replaces all of the replica's entries from its first index on. */
     public static final byte APPEND = 1;
-    /** A relocated block. It gives only the new location. */
+    /** Record type: a relocated block. The record gives only the new location. */
     public static final byte RELOCATE = 2;
-    /** The log is empty after the base. */
+    /** Record type: the log was emptied, and restarts after the base index. */
     public static final byte RESET = 3;
-    /** The log's prefix up to the base was compacted. */
+    /** Record type: the log was compacted up to the base index. */
     public static final byte COMPACT_PREFIX = 4;
-    /** A tombstone: all older records of the replica are void. */
+    /** Record type: a tombstone, which invalidates all older records of the replica. */
     public static final byte REMOVE = 5;
 
     private JournalLayout() {}
@@ -190,7 +193,7 @@ public final class JournalLayout {
         return (int) crc.getValue();
     }
 
-    /** The same, added to an existing {@code crc}. */
+    /** Adds {@code [0, skip)} and {@code [skip + 4, end)} to an existing {@code crc}. */
     public static void crcAround(CRC32C crc, byte[] bytes, int skip, int end) {
         crc.update(bytes, 0, skip);
         crc.update(bytes, skip + Integer.BYTES, end - skip - Integer.BYTES);

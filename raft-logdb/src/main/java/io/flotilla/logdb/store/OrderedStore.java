@@ -15,15 +15,15 @@ public interface OrderedStore extends AutoCloseable {
     /** Space reserved for transactions that free space on a full disk. */
     long RESERVE_BYTES = 2 << 20;
 
-    /** Sees a key with its value; both are valid until it returns. */
+    /** Receives each key and value of a scan. Both buffers are valid only during the call. */
     interface Visitor {
         /** @return false to end the scan */
         boolean visit(DirectBuffer key, DirectBuffer value) throws LogDbException;
     }
 
-    /** A view of the state that was committed when it began. */
+    /** A read transaction. It sees the state that was committed when the transaction began. */
     interface Read extends AutoCloseable {
-        /** The value of {@code key}, valid until the next call or the end; null if there is none. */
+        /** The value of {@code key}, valid until the next call or the end of the transaction; null if there is none. */
         @Nullable
         DirectBuffer get(DirectBuffer key, int keyLength) throws LogDbException;
 
@@ -65,7 +65,8 @@ public interface OrderedStore extends AutoCloseable {
      * Begins a write transaction.
      *
      * @param bytes an estimate of the bytes that will be put
-     * @param makesSpace whether the transaction may use the reserve of a full disk, as one that frees space may
+     * @param makesSpace whether the transaction may use the reserved space on a full disk; true for transactions that
+     *     free space
      * @throws io.flotilla.spi.StoreFullException here or from any method of the transaction: nothing was changed
      * @throws LogDbException with FENCED, here or from any method: the state on disk is unknown
      */
@@ -85,7 +86,10 @@ public interface OrderedStore extends AutoCloseable {
         return 0;
     }
 
-    /** The fsyncs that this many commits needed. By default two each, for the data and the meta page. Any thread. */
+    /**
+     * The number of fsyncs used by {@code commits} commits. By default two per commit, for the data and the meta page.
+     * Thread safe.
+     */
     default long flushes(long commits) {
         return 2 * commits;
     }
@@ -93,7 +97,7 @@ public interface OrderedStore extends AutoCloseable {
     /** The size of a value on disk, including its key and overhead. */
     int diskBytes(int keyLength, int valueLength);
 
-    /** Bytes that the store takes on the disk. */
+    /** The size of the store on disk. */
     long fileBytes();
 
     /** Closes the store, after waiting for read transactions to end. */

@@ -17,7 +17,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * @param commit number of the commit that wrote this header; 0 without a WAL
  */
 public record StoreHeader(long sum, long fileId, long commit) {
-    /** Writes it into {@code to}, of {@link #length} bytes. */
+    /** Writes this header into {@code to}, which has {@link #length} bytes. */
     public void encode(MutableDirectBuffer to) {
         UnsafeBuffer bytes = new UnsafeBuffer(new byte[length()]);
         bytes.putLong(0, JournalLayout.STORE_MAGIC, LE);
@@ -37,7 +37,7 @@ public record StoreHeader(long sum, long fileId, long commit) {
         to.putBytes(0, bytes, 0, bytes.capacity());
     }
 
-    /** Bytes that it takes. */
+    /** The encoded length in bytes. */
     public int length() {
         return fileId == 0 ? JournalLayout.HEADER_LENGTH : JournalLayout.HEADER_WITH_FILES_LENGTH;
     }
@@ -49,7 +49,7 @@ public record StoreHeader(long sum, long fileId, long commit) {
      */
     public static StoreHeader check(DirectBuffer value, String store) throws LogDbException {
         if (value.capacity() < JournalLayout.HEADER_MIN_LENGTH || value.getLong(0, LE) != JournalLayout.STORE_MAGIC) {
-            throw foreign(store, "an unknown header");
+            throw foreignStoreError(store, "an unknown header");
         }
         UnsafeBuffer bytes =
                 new UnsafeBuffer(new byte[Math.min(value.capacity(), JournalLayout.HEADER_WITH_FILES_LENGTH)]);
@@ -83,7 +83,7 @@ public record StoreHeader(long sum, long fileId, long commit) {
                 sum, bytes.getLong(JournalLayout.HEADER_FILE_ID, LE), bytes.getLong(JournalLayout.HEADER_COMMIT, LE));
     }
 
-    public static LogDbException foreign(String store, String found) {
+    public static LogDbException foreignStoreError(String store, String found) {
         return new LogDbException(
                 Reason.FOREIGN,
                 store + ": expected a Flotilla log store or an empty directory, found " + found

@@ -2,7 +2,7 @@ package io.flotilla.logdb.store;
 
 /** Variable-length integers (LEB128): 7 bits per byte, lowest first, with the high bit set on all but the last byte. */
 public final class Varint {
-    /** Bytes that any number takes at most. */
+    /** The maximum length of a varint in bytes. */
     public static final int MAX_LENGTH = 10;
 
     private static final int BITS = 7;
@@ -10,7 +10,7 @@ public final class Varint {
 
     private Varint() {}
 
-    /** Writes {@code value}, taken as unsigned; returns where it ends. */
+    /** Writes {@code value} as an unsigned varint, and returns the end offset. */
     public static int put(byte[] to, int at, long value) {
         int next = at;
         long rest = value;
@@ -39,7 +39,7 @@ public final class Varint {
         private int end;
         private boolean broken;
 
-        /** Begins at {@code from}; nothing at or after {@code to} is read. */
+        /** Starts reading the range {@code [from, to)} of {@code source}. */
         public void wrap(byte[] source, int from, int to) {
             bytes = source;
             at = from;
@@ -57,26 +57,26 @@ public final class Varint {
             return at;
         }
 
-        public byte oneByte() {
+        public byte readByte() {
             if (at >= end) {
                 broken = true;
             }
             return broken ? 0 : bytes[at++];
         }
 
-        /** Eight bytes, the lowest first. */
-        public long fixed() {
+        /** Reads an eight-byte little-endian number. */
+        public long readFixedLong() {
             long value = 0;
             for (int shift = 0; shift < Long.SIZE; shift += Byte.SIZE) {
-                value |= (oneByte() & 0xFFL) << shift;
+                value |= (readByte() & 0xFFL) << shift;
             }
             return value;
         }
 
-        public long varint() {
+        public long readVarint() {
             long value = 0;
             for (int i = 0; i < MAX_LENGTH; i++) {
-                byte next = oneByte();
+                byte next = readByte();
                 value |= (next & MORE - 1L) << (i * BITS);
                 if (next >= 0) {
                     broken |= i == MAX_LENGTH - 1 && next > 1;

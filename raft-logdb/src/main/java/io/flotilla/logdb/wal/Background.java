@@ -5,7 +5,7 @@ interface Background extends AutoCloseable {
     /** Starts a task once the previous one has ended. */
     void start(Runnable task);
 
-    /** Waits until no task is running. Their effects are then visible to the caller. */
+    /** Waits until no task is running. The effects of all earlier tasks are then visible to the caller. */
     void await();
 
     /** Waits for the running task, and shuts down. */

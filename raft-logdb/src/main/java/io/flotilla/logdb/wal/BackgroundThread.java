@@ -14,7 +14,7 @@ public final class BackgroundThread implements Background {
     private final ThreadPoolExecutor thread;
     private @Nullable Future<?> last;
 
-    /** @param name of the thread */
+    /** @param name the name of the thread */
     public BackgroundThread(String name) {
         thread = new ThreadPoolExecutor(1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
             Thread made = new Thread(task, name);

@@ -21,17 +21,17 @@ final class Changes {
         void visit(byte[] key, @Nullable DirectBuffer value) throws LogDbException;
     }
 
-    /** A put or a deletion. A deletion keeps the previous value, if it was put here, for reads that began earlier. */
+    /**
+     * A put or a deletion. If a deletion follows a put in this change set, it keeps the value for readers that began
+     * earlier.
+     */
     private record Change(@Nullable UnsafeBuffer value, boolean deleted) {
         private int length() {
             return deleted || value == null ? 0 : value.capacity();
         }
     }
 
-    /**
-     * The estimated bytes that the backing store writes for a deletion: the numbers of at most one value's freed
-     * pages.
-     */
+    /** The estimated bytes that the backing store writes per deletion, to list the pages that the value occupied. */
     private static final int BYTES_OF_A_DELETION = 64 * Long.BYTES;
 
     private final ConcurrentSkipListMap<byte[], Change> byKey = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
@@ -75,12 +75,12 @@ final class Changes {
         }
     }
 
-    /** Whether the key is put or deleted here. */
+    /** Whether these changes put or delete the key. */
     boolean touches(byte[] key) {
         return byKey.containsKey(key);
     }
 
-    /** The value that the key has after all changes; null if there is none, or if they do not touch it. */
+    /** The key's value after these changes; null if they delete the key or do not include it. */
     @Nullable
     DirectBuffer get(byte[] key) {
         Change change = byKey.get(key);
@@ -89,7 +89,7 @@ final class Changes {
 
     /**
      * The last value that was put for the key, even if it was then deleted, because an earlier read may still need it.
-     * Only for keys with immutable values. Any thread.
+     * Only for keys with immutable values. Thread safe.
      */
     @Nullable
     DirectBuffer lastPut(byte[] key) {
@@ -108,7 +108,7 @@ final class Changes {
     /**
      * Applies all changes to a transaction.
      *
-     * @param scratch for keys, in memory that the store accepts
+     * @param scratch a buffer for keys, in memory that the store accepts
      */
     void applyTo(OrderedStore.Write txn, MutableDirectBuffer scratch) throws LogDbException {
         forEach((key, value) -> {
@@ -134,13 +134,13 @@ final class Changes {
         return count;
     }
 
-    /** Bytes of all keys and of the values that they have afterwards. */
+    /** The total size of the changed keys and their new values. */
     long bytes() {
         return bytes;
     }
 
     /** An estimate of the bytes that the backing store will write for these changes. */
-    long cost() {
+    long estimatedWriteBytes() {
         return bytes + (long) deletions * BYTES_OF_A_DELETION;
     }
 

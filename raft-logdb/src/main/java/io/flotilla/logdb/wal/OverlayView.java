@@ -15,7 +15,7 @@ record OverlayView(PendingChanges pending, OrderedStore.Read backingStore) imple
     public @Nullable DirectBuffer get(DirectBuffer key, int keyLength) throws LogDbException {
         byte[] bytes = Changes.copy(key, keyLength);
         if (bytes[0] != JournalLayout.CHUNK_KEY) {
-            Changes last = pending.lastToTouch(bytes);
+            Changes last = pending.newestChangesFor(bytes);
             return last == null ? backingStore.get(key, keyLength) : last.get(bytes);
         }
         DirectBuffer value = pending.newer().lastPut(bytes);

@@ -17,14 +17,14 @@ record PendingChanges(@Nullable Changes older, Changes newer) {
     }
 
     /** An estimate of the bytes that the backing store will write for these changes. */
-    long cost() {
-        return newer.cost() + (older == null ? 0 : older.cost());
+    long estimatedWriteBytes() {
+        return newer.estimatedWriteBytes() + (older == null ? 0 : older.estimatedWriteBytes());
     }
 
     /**
      * Applies all changes in order to a transaction of the backing store.
      *
-     * @param scratch for keys, in memory that the store accepts
+     * @param scratch a buffer for keys, in memory that the store accepts
      */
     void applyTo(OrderedStore.Write txn, MutableDirectBuffer scratch) throws LogDbException {
         if (older != null) {
@@ -35,7 +35,7 @@ record PendingChanges(@Nullable Changes older, Changes newer) {
 
     /** The newest changes that touch the key; null if its value is in the backing store. */
     @Nullable
-    Changes lastToTouch(byte[] key) {
+    Changes newestChangesFor(byte[] key) {
         if (newer.touches(key)) {
             return newer;
         }

@@ -24,7 +24,7 @@ public interface WalFiles extends AutoCloseable {
     /** The name of file {@code 0} or {@code 1}, for error messages. */
     String name(int file);
 
-    /** Length of each, a multiple of {@link CommitRecord#PAGE_BYTES}. */
+    /** The length of each file, a multiple of {@link CommitRecord#PAGE_BYTES}. */
     int fileBytes();
 
     /**
@@ -35,7 +35,7 @@ public interface WalFiles extends AutoCloseable {
      */
     long create() throws IOException;
 
-    /** The whole content of a file that was made earlier. */
+    /** Reads the whole content of an existing file. */
     ByteBuffer read(int file) throws IOException;
 
     /**

@@ -31,7 +31,7 @@ final class WalRecovery {
     /** The records that the backing store lacks, by commit number. */
     private final TreeMap<Long, Found> found = new TreeMap<>();
 
-    /** @param scratch for keys, in memory that the store accepts */
+    /** @param scratch a buffer for keys, in memory that the store accepts */
     WalRecovery(OrderedStore backingStore, WalFiles files, MutableDirectBuffer scratch) {
         this.backingStore = backingStore;
         this.files = files;
@@ -53,7 +53,7 @@ final class WalRecovery {
         collect(1, second, header);
         if (!found.isEmpty()) {
             Changes changes = merge(header.commit() + 1);
-            try (OrderedStore.Write txn = backingStore.beginWrite(changes.cost(), true)) {
+            try (OrderedStore.Write txn = backingStore.beginWrite(changes.estimatedWriteBytes(), true)) {
                 changes.applyTo(txn, scratch);
                 txn.commit();
             }

@@ -52,12 +52,15 @@ public final class WalStore implements OrderedStore {
     private final Limits limits;
     private final ByteBuffer record;
 
-    /** For keys, in memory that the backing store accepts. Used by the thread that is writing to that store. */
+    /**
+     * A scratch buffer for keys, in memory that the backing store accepts. Used by the thread that is writing to that
+     * store.
+     */
     private final UnsafeBuffer scratch = new UnsafeBuffer(ByteBuffer.allocateDirect(JournalLayout.MAX_KEY_LENGTH + 1));
 
     /**
-     * Replaced by the writer, and by a checkpoint when it ends. Until then, only that checkpoint writes to the backing
-     * store.
+     * The changes that are not checkpointed yet. The writer replaces this value, and so does a checkpoint when it ends.
+     * While a checkpoint runs, nothing else writes to the backing store.
      */
     private volatile PendingChanges pending = new PendingChanges(null, new Changes());
 
@@ -70,23 +73,26 @@ public final class WalStore implements OrderedStore {
     /** The id of the WAL files; 0 until they are created. */
     private volatile long createdId;
 
-    /** The file id that headers record. It takes the value of {@link #createdId} at the next direct transaction. */
+    /**
+     * The file id that headers record. It takes the value of {@link #createdId} at the next direct transaction (one
+     * that bypasses the WAL).
+     */
     private long fileId;
 
     /**
-     * Whether this process has committed a header with the file id directly. Before that, recovery might not read the
-     * files.
+     * Whether this process has committed the WAL's file id to the backing store's header. Until then, recovery might
+     * not read the WAL files.
      */
     private boolean inUse;
 
-    /** Where the next record goes. */
+    /** The WAL file that receives the next record. */
     private int file;
 
     private int position;
 
     /**
-     * True from the start of a direct transaction until its commit. If it ran out of space, the next one must be
-     * direct too, to free some.
+     * True from the start of a direct transaction (one that bypasses the WAL) until its commit. If it ran out of space,
+     * the next transaction must be direct too, to free space.
      */
     private boolean directUncommitted;
 
@@ -97,7 +103,7 @@ public final class WalStore implements OrderedStore {
 
     private long fileCommits;
 
-    /** Published for statistics. */
+    /** Volatile, so that other threads can read the statistics. */
     private volatile long commitsInFiles;
 
     private WalStore(OrderedStore backingStore, WalFiles files, Background background, Limits limits) {
@@ -110,9 +116,9 @@ public final class WalStore implements OrderedStore {
     }
 
     /**
-     * Replays the WAL, and takes ownership of the backing store and the files. The first commit is direct: a record
-     * that was torn by a power failure may have the same number, and is obsolete from then on, even if it later reads
-     * as valid.
+     * Replays the WAL, and takes ownership of the backing store and the files. The first commit bypasses the WAL. A
+     * record that a power failure tore may have the same commit number, and that commit makes the record obsolete, even
+     * if it later reads as valid.
      */
     public static WalStore open(OrderedStore backingStore, WalFiles files, Background background, Limits limits)
             throws LogDbException {
@@ -131,7 +137,8 @@ public final class WalStore implements OrderedStore {
     @Override
     public Read beginRead() throws LogDbException {
         checkUsable();
-        PendingChanges now = pending; // first, so that the view has everything that is missing here
+        // Read the pending changes first. Any change that they no longer include is then visible in the view.
+        PendingChanges now = pending;
         Read view = backingStore.beginRead();
         return now.isEmpty() ? view : new OverlayView(now, view);
     }
@@ -193,7 +200,7 @@ public final class WalStore implements OrderedStore {
         directUncommitted = true;
         fileId = createdId;
         PendingChanges now = pending;
-        Write txn = backingStore.beginWrite(bytes + now.cost(), makesSpace);
+        Write txn = backingStore.beginWrite(bytes + now.estimatedWriteBytes(), makesSpace);
         if (now.isEmpty()) {
             return new DirectWrite(txn);
         }
@@ -206,7 +213,7 @@ public final class WalStore implements OrderedStore {
         }
     }
 
-    /** A direct transaction is durable, so nothing is pending. */
+    /** Clears the pending changes, which the direct transaction has just made durable in the backing store. */
     private void onDirectCommit() {
         pending = new PendingChanges(null, new Changes());
         position = 0;
@@ -221,7 +228,7 @@ public final class WalStore implements OrderedStore {
 
     private void createFiles() {
         if (createdId != 0) {
-            return; // a slow earlier attempt has created them
+            return; // a slow earlier attempt has created the files
         }
         try {
             createdId = files.create();
@@ -256,7 +263,7 @@ public final class WalStore implements OrderedStore {
         position += length;
         commitsInFiles = ++fileCommits;
         pending.newer().addAll(changes);
-        if (pending.newer().cost() >= limits.checkpointBytes && pending.older() == null) {
+        if (pending.newer().estimatedWriteBytes() >= limits.checkpointBytes && pending.older() == null) {
             checkpoint();
         }
         return true;
@@ -292,7 +299,7 @@ public final class WalStore implements OrderedStore {
 
     private void checkpoint(Changes older) {
         try {
-            try (Write txn = backingStore.beginWrite(older.cost(), true)) {
+            try (Write txn = backingStore.beginWrite(older.estimatedWriteBytes(), true)) {
                 older.applyTo(txn, scratch);
                 txn.commit();
             }
@@ -337,7 +344,10 @@ public final class WalStore implements OrderedStore {
         private final Changes changes = new Changes();
         private final PendingChanges before = pending;
 
-        /** Begun on the first read of a key that is neither changed nor pending. */
+        /**
+         * A read transaction of the backing store, begun on the first read of a key that is neither changed nor
+         * pending.
+         */
         private @Nullable Read view;
 
         private WalWrite(boolean makesSpace) {
@@ -350,7 +360,7 @@ public final class WalStore implements OrderedStore {
             if (changes.touches(bytes)) {
                 return changes.get(bytes);
             }
-            Changes last = before.lastToTouch(bytes);
+            Changes last = before.newestChangesFor(bytes);
             if (last != null) {
                 return last.get(bytes);
             }
@@ -397,7 +407,7 @@ public final class WalStore implements OrderedStore {
             if (fits && switchFileIfFull(bytes) && WalStore.this.append(changes)) {
                 return;
             }
-            try (Write txn = beginDirect(changes.cost(), makesSpace)) {
+            try (Write txn = beginDirect(changes.estimatedWriteBytes(), makesSpace)) {
                 changes.applyTo(txn, scratch);
                 txn.commit();
             }

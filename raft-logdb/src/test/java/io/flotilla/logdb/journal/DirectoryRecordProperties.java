@@ -26,7 +26,7 @@ class DirectoryRecordProperties {
         assertThat(end)
                 .isEqualTo(Math.max(1, (70 - Long.numberOfLeadingZeros(value)) / 7))
                 .isLessThanOrEqualTo(Varint.MAX_LENGTH);
-        assertThat(reader.varint()).isEqualTo(value);
+        assertThat(reader.readVarint()).isEqualTo(value);
         assertThat(reader.position()).isEqualTo(end);
         assertThat(Varint.unzigzag(Varint.zigzag(value))).isEqualTo(value);
         assertThat(reader.isBroken()).isFalse();
@@ -37,12 +37,12 @@ class DirectoryRecordProperties {
         Arrays.fill(bytes, 0, Varint.MAX_LENGTH, (byte) 0xFF);
         bytes[Varint.MAX_LENGTH - 1] = 2;
         reader.wrap(bytes, 0, Varint.MAX_LENGTH);
-        reader.varint();
+        reader.readVarint();
         assertThat(reader.isBroken()).isTrue();
 
         bytes[Varint.MAX_LENGTH - 1] = (byte) 0x81;
         reader.wrap(bytes, 0, bytes.length);
-        reader.varint();
+        reader.readVarint();
         assertThat(reader.isBroken()).isTrue();
     }
 
@@ -96,7 +96,7 @@ class DirectoryRecordProperties {
         record.replicaId = 1 + (number(random) & Long.MAX_VALUE >> 1);
         record.last = number(random);
         record.origin = SEQUENCE;
-        if (record.isSummary()) {
+        if (record.hasReplicaState()) {
             record.groupUid = random.nextLong();
             record.writeId = number(random);
             record.base = number(random);
