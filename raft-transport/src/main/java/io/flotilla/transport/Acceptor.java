@@ -38,7 +38,7 @@ final class Acceptor {
         return bootstrap.bind(address);
     }
 
-    /** Builds the pipeline of a new connection, or closes it where there are too many. */
+    /** Builds the pipeline of a new connection, or closes the connection if too many are open. */
     static void admit(
             Channel channel, TransportContext context, @Nullable TlsContexts tls, InboundConnections inbound) {
         InetAddress remote = channel.remoteAddress() instanceof InetSocketAddress socket
@@ -52,7 +52,7 @@ final class Acceptor {
             return;
         }
         if (tls != null) {
-            channel.pipeline().addLast(new HandshakeBytes(handler), tls.server(channel, remote));
+            channel.pipeline().addLast(new HandshakeBytes(handler), tls.serverHandler(channel, remote));
         }
         channel.pipeline().addLast(handler);
     }

@@ -32,7 +32,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * @param chain this host's certificate first
  * @param end the earliest expiry in the chain
  */
-@SuppressWarnings("ArrayRecordComponent") // only read
+@SuppressWarnings("ArrayRecordComponent") // the arrays are never modified
 record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, PrivateKey key, Instant end) {
     private static final byte[] SIGNED = {1, 2, 3};
 
@@ -58,7 +58,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         InputStream key = open("tls.key", files.key());
         try {
             X509Certificate[] chain = Pem.certificates(certificate);
-            Instant end = end(files.certificate(), chain, now);
+            Instant end = checkedExpiry(files.certificate(), chain, now);
             PrivateKey secret = Pem.key(key);
             if (!keyMatches(secret, chain[0].getPublicKey())) {
                 throw new TransportException(
@@ -77,7 +77,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
      * Returns when the CA that issued this host's chain expires; empty if it is not among the authorities. Other CAs are
      * ignored, because a file may still hold one that was replaced.
      */
-    Optional<Instant> authorityEnd() {
+    Optional<Instant> caExpiry() {
         return Arrays.stream(authorities)
                 .filter(authority -> Arrays.stream(chain).anyMatch(each -> isIssuedBy(each, authority)))
                 .map(authority -> authority.getNotAfter().toInstant())
@@ -97,7 +97,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
     }
 
     /** A JDK trust manager that trusts only these authorities. */
-    X509ExtendedTrustManager trust() throws GeneralSecurityException, IOException {
+    X509ExtendedTrustManager trustManager() throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
         for (int i = 0; i < authorities.length; i++) {
@@ -120,7 +120,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
                 cause);
     }
 
-    private static Instant end(Path file, X509Certificate[] chain, Instant now) throws TransportException {
+    private static Instant checkedExpiry(Path file, X509Certificate[] chain, Instant now) throws TransportException {
         Instant first = Instant.MAX;
         for (X509Certificate each : chain) {
             Instant begin = each.getNotBefore().toInstant();
@@ -148,12 +148,12 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         if (algorithm == null) {
             return true;
         }
-        PrivateKey same; // converted to the JDK's own key class, whichever provider parsed it
+        PrivateKey same; // the key, converted to the JDK's own class whichever provider parsed it
         try {
             same = KeyFactory.getInstance(certified.getAlgorithm())
                     .generatePrivate(new PKCS8EncodedKeySpec(key.getEncoded()));
         } catch (InvalidKeySpecException e) {
-            return false; // of another algorithm
+            return false; // the keys use different algorithms
         }
         Signature signing = Signature.getInstance(algorithm);
         signing.initSign(same);

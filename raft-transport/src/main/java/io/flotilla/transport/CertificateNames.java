@@ -6,8 +6,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Verifies certificates for the host names that the JDK rejects: those with an underscore, as containers have them, and
- * absolute names with a trailing dot. An application can use it for its own TLS clients. Thread safe.
+ * Verifies certificates for the host names that the JDK rejects: names with an underscore, which are common for
+ * containers, and absolute names with a trailing dot. An application can use it for its own TLS clients. Thread safe.
  */
 public final class CertificateNames {
     private static final Integer DNS_NAME = 2;

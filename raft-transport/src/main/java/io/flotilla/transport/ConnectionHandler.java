@@ -75,7 +75,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return certifiedHostId;
     }
 
-    /** True once TLS is done, or there is none. */
+    /** Whether the TLS handshake is complete, or TLS is off. */
     final boolean isSecured() {
         return secured;
     }
@@ -98,9 +98,9 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return closing == null;
     }
 
-    /** Closes the connection, once, and counts why. */
+    /** Closes the connection and counts the reason. Only the first call has an effect. */
     final void close(CloseReason reason, String problem) {
-        if (begin(reason, problem) && ctx != null) {
+        if (beginClose(reason, problem) && ctx != null) {
             // Bypass the TLS handler until its handshake is done, because it would delay the close for a handshake
             // step.
             unwatched((secured ? ctx : ctx.pipeline().firstContext()).close());
@@ -109,14 +109,14 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
 
     /** Sends a refusal to the peer, then closes. */
     final void refuse(Reason reason, String problem) {
-        if (begin(CloseReason.HANDSHAKE_REFUSED, problem) && ctx != null) {
+        if (beginClose(CloseReason.HANDSHAKE_REFUSED, problem) && ctx != null) {
             ByteBuf answer = ctx.alloc().buffer().writeBytes(HandshakeCodec.encodeRefusal(reason, problem));
             unwatched(ctx.writeAndFlush(answer).addListener(ChannelFutureListener.CLOSE));
         }
     }
 
     /** Checks the handshake and frame timeouts. Called periodically. */
-    void sweep(long nowNs) {
+    void checkTimeouts(long nowNs) {
         if (!accepted && nowNs - openedAtNs > context.handshakeTimeoutNs) {
             close(CloseReason.HANDSHAKE_TIMEOUT, "the handshake timed out");
         } else if (partialKnown && nowNs - partialSinceNs > context.frameTimeoutNs) {
@@ -134,7 +134,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     public final void channelActive(ChannelHandlerContext active) {
         if (!tls) {
             secured = true;
-            guarded(this::onSecured);
+            runGuarded(this::onSecured);
         }
     }
 
@@ -142,14 +142,14 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     public final void userEventTriggered(ChannelHandlerContext active, Object event) {
         if (event instanceof SslHandshakeCompletionEvent done) {
             if (done.isSuccess()) {
-                guarded(() -> secured(active));
+                runGuarded(() -> onTlsEstablished(active));
             } else {
                 close(CloseReason.TLS, "TLS: " + messageOf(done.cause()));
             }
         }
     }
 
-    private void secured(ChannelHandlerContext active) {
+    private void onTlsEstablished(ChannelHandlerContext active) {
         try {
             SslHandler handler = active.pipeline().get(SslHandler.class);
             certifiedHostId = PeerCertificate.hostId(handler.engine().getSession(), context.deployment);
@@ -168,12 +168,12 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         try {
             if (closing == null && assembler != null) {
                 assembler.read(in);
-                notePartial(assembler);
+                trackPartialFrame(assembler);
             }
         } catch (BadFrameException e) {
             close(CloseReason.BAD_FRAME, messageOf(e));
         } catch (Throwable e) {
-            internal(e);
+            closeOnInternalError(e);
         } finally {
             in.release();
         }
@@ -186,7 +186,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return was;
     }
 
-    private void notePartial(FrameAssembler from) {
+    private void trackPartialFrame(FrameAssembler from) {
         if (!from.isPartial()) {
             partialKnown = false;
         } else if (!partialKnown || delivered) {
@@ -201,7 +201,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         if (accepted && type == FrameType.HANDSHAKE) {
             throw new BadFrameException("received a second handshake");
         }
-        if (accepted && type != FrameType.HANDSHAKE_REFUSED) { // the other side may refuse what this one has accepted
+        if (accepted && type != FrameType.HANDSHAKE_REFUSED) { // the peer may still refuse after this host has accepted
             onDataFrame(buffer, offset, length);
             return;
         }
@@ -225,19 +225,19 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     public final void channelReadComplete(ChannelHandlerContext active) {
         if (delivered) {
             delivered = false;
-            guarded(context.listener()::onFramesEnd);
+            runGuarded(context.listener()::onFramesEnd);
         }
         active.fireChannelReadComplete();
     }
 
     @Override
     public final void channelInactive(ChannelHandlerContext active) {
-        begin(CloseReason.PEER_CLOSED, "the connection was closed by the other side");
+        beginClose(CloseReason.PEER_CLOSED, "the connection was closed by the other side");
     }
 
     @Override
     public final void handlerRemoved(ChannelHandlerContext active) {
-        begin(CloseReason.PEER_CLOSED, "the connection was closed");
+        beginClose(CloseReason.PEER_CLOSED, "the connection was closed");
         if (assembler != null) {
             assembler.release();
         }
@@ -250,20 +250,20 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         } else if (cause instanceof IOException) {
             close(CloseReason.IO, messageOf(cause));
         } else {
-            internal(cause);
+            closeOnInternalError(cause);
         }
     }
 
     /** Runs a callback. An exception closes only this connection. */
-    final void guarded(Runnable code) {
+    final void runGuarded(Runnable code) {
         try {
             code.run();
         } catch (Throwable e) {
-            internal(e);
+            closeOnInternalError(e);
         }
     }
 
-    private void internal(Throwable cause) {
+    private void closeOnInternalError(Throwable cause) {
         if (cause instanceof OutOfMemoryError) {
             close(CloseReason.NO_MEMORY, "out of memory: " + messageOf(cause));
             return;
@@ -272,7 +272,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         close(CloseReason.INTERNAL, "internal error: " + messageOf(cause));
     }
 
-    private boolean begin(CloseReason reason, String problem) {
+    private boolean beginClose(CloseReason reason, String problem) {
         if (closing != null) {
             return false;
         }

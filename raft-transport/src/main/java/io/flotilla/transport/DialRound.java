@@ -41,14 +41,14 @@ final class DialRound {
         }
     }
 
-    /** True if these are the addresses that it tries. */
-    boolean isOf(List<HostAddress> others) {
+    /** Whether this round tries exactly the given addresses. */
+    boolean hasAddresses(List<HostAddress> others) {
         return addresses.equals(others);
     }
 
     /**
-     * Passes the next target to {@code whenKnown}, or null if all were tried. That runs on {@code loop}, possibly
-     * before this returns.
+     * Passes the next target to {@code whenKnown}, or null if all were tried. The callback runs on {@code loop},
+     * possibly before this returns.
      */
     void next(Dialler dialler, EventLoop loop, Consumer<@Nullable Target> whenKnown) {
         if (!targets.isEmpty() || names.isEmpty()) {
@@ -58,7 +58,7 @@ final class DialRound {
         HostAddress name = names.remove();
         dialler.resolve(name, loop, (found, problem) -> {
             if (found.isEmpty()) {
-                failed("cannot look up " + name.host() + ": " + problem);
+                recordFailure("cannot look up " + name.host() + ": " + problem);
             }
             found.stream().limit(MAX_OF_NAME).forEach(address -> add(new Target(name, address)));
             next(dialler, loop, whenKnown);
@@ -74,7 +74,7 @@ final class DialRound {
     }
 
     /** Records a failed attempt. */
-    void failed(String problem) {
+    void recordFailure(String problem) {
         if (problems.size() < MAX_PROBLEMS) {
             problems.add(problem);
         }

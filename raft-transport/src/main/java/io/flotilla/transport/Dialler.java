@@ -104,7 +104,7 @@ final class Dialler implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel channel) {
                         if (contexts != null) {
-                            channel.pipeline().addLast(contexts.client(channel, target.dialled()));
+                            channel.pipeline().addLast(contexts.clientHandler(channel, target.dialled()));
                         }
                         channel.pipeline().addLast(handler);
                     }

@@ -12,10 +12,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * uploads therefore cannot starve the others. Thread safe.
  */
 public final class DirectMemory {
-    /** With less, only a few large frames would fit. */
+    /** The minimum direct memory limit of the JVM. With less, only a few large frames would fit. */
     private static final long LEAST_JVM_BYTES = 8L << 20;
 
-    /** One for all hosts and servers of a process, since the JVM has one limit for them. */
+    /** The budget that all hosts and servers of this process share, because the JVM's limit is process-wide. */
     private static final DirectMemory OF_JVM = new DirectMemory(PlatformDependent.maxDirectMemory());
 
     private final long jvmBytes;
@@ -76,8 +76,8 @@ public final class DirectMemory {
         }
 
         /**
-         * As {@link #take}, but up to twice the memory that remains free, so that control frames pass when the share
-         * is full.
+         * Like {@link #take}, but the share may grow to twice the memory that remains free. Control frames can thus be
+         * queued when the share is full.
          */
         boolean takeUrgent(long bytes) {
             return take(bytes, 2);

@@ -34,7 +34,7 @@ final class EventLoops {
         group.forEach(executor -> loops.add((EventLoop) executor));
     }
 
-    /** Makes a server on these loops, which is not yet bound and has no handlers. */
+    /** Creates a server bootstrap on these event loops. It is not bound and has no handlers. */
     ServerBootstrap server() {
         return new ServerBootstrap().group(group).channel(serverChannel());
     }
@@ -49,7 +49,6 @@ final class EventLoops {
         return loops.get(0);
     }
 
-    /** All loops. */
     List<EventLoop> all() {
         return loops;
     }
@@ -62,7 +61,7 @@ final class EventLoops {
         return isNative ? EpollSocketChannel.class : NioSocketChannel.class;
     }
 
-    /** Ends the threads; waits for them, bounded, unless called on one of them. */
+    /** Stops the threads. Waits a bounded time for them, unless the caller is one of these threads. */
     void close() {
         var ended = group.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS);
         if (loops.stream().noneMatch(EventLoop::inEventLoop)) {

@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 
 /** The end of a certificate's validity, and the warnings about it. Callers of {@link #log} must synchronize. */
 final class Expiry {
-    /** The log warns this many days before the end, in ascending order. */
+    /** The numbers of days before expiry at which a warning is logged, in ascending order. */
     private static final int[] WARNING_DAYS = {1, 7, 30};
 
     private final String subject;
@@ -32,7 +32,10 @@ final class Expiry {
                 "replace it and its key, which are reloaded without a restart");
     }
 
-    /** The JDK accepts an expired CA, so hosts keep connecting while clients that use OpenSSL fail. */
+    /**
+     * Tracks a CA's expiry, which is easy to miss: the JDK accepts an expired CA, so hosts keep connecting while
+     * OpenSSL clients fail.
+     */
     static Expiry ofAuthority(NettyTransportConfig.TlsFiles files, Instant end) {
         return new Expiry(
                 "the CA certificate in " + files.ca(),
@@ -49,7 +52,7 @@ final class Expiry {
         return daysLeft(now) <= WARNING_DAYS[WARNING_DAYS.length - 1];
     }
 
-    /** Logs once per threshold, and once after the end. */
+    /** Logs a warning once per threshold, and once after expiry. */
     void log(Logger log, Instant now) {
         long left = daysLeft(now);
         if (left <= 0 && loggedDays > 0) {
@@ -72,7 +75,7 @@ final class Expiry {
         return subject + " " + when + "; " + remedy;
     }
 
-    /** Rounded up; 0 or less after the end. */
+    /** The days until expiry, rounded up; 0 or less once expired. */
     private long daysLeft(Instant now) {
         return Math.floorDiv(
                         Duration.between(now, end).toSeconds() - 1,

@@ -47,7 +47,7 @@ final class FrameAssembler {
         handshakeDone = true;
     }
 
-    /** True if a frame has begun and not ended. */
+    /** Whether a frame has been received only in part. */
     boolean isPartial() {
         return partial != null;
     }
@@ -59,7 +59,7 @@ final class FrameAssembler {
      */
     void read(ByteBuf in) throws BadFrameException {
         while (partial != null && in.isReadable() && sink.wantsMore()) {
-            complete(partial, in);
+            continuePartialFrame(partial, in);
         }
         if (!in.isReadable() || !sink.wantsMore()) {
             return;
@@ -79,7 +79,7 @@ final class FrameAssembler {
             }
         }
         if (at < size) {
-            keep(in, in.readerIndex() + at, size - at);
+            bufferPartialFrame(in, in.readerIndex() + at, size - at);
         }
     }
 
@@ -91,7 +91,7 @@ final class FrameAssembler {
         }
     }
 
-    private void keep(ByteBuf in, int index, int size) {
+    private void bufferPartialFrame(ByteBuf in, int index, int size) {
         partialLength = size >= FrameCodec.HEADER_LENGTH ? in.getIntLE(index + FrameCodec.LENGTH_OFFSET) : 0;
         int wanted = Math.max(FIRST_PARTIAL_BYTES, 2 * size);
         ByteBuf kept = allocator.directBuffer(partialLength == 0 ? wanted : Math.min(partialLength, wanted));
@@ -99,7 +99,7 @@ final class FrameAssembler {
         partial = kept;
     }
 
-    private void complete(ByteBuf gathered, ByteBuf in) throws BadFrameException {
+    private void continuePartialFrame(ByteBuf gathered, ByteBuf in) throws BadFrameException {
         int target = partialLength == 0 ? FrameCodec.HEADER_LENGTH : partialLength;
         int taken = Math.min(target - gathered.readableBytes(), in.readableBytes());
         if (taken > gathered.writableBytes()) {

@@ -30,7 +30,7 @@ final class HandshakeSteps implements AutoCloseable {
     /** Inbound connections by remote address, in round-robin order. No queue is empty. */
     private final Map<InetAddress, Deque<Connection>> accepted = new LinkedHashMap<>();
 
-    /** The thread has a step, or is about to take one. */
+    /** Whether the handshake thread is running a step, or is about to. */
     private boolean busy;
 
     HandshakeSteps(String hostId) {
@@ -38,7 +38,7 @@ final class HandshakeSteps implements AutoCloseable {
     }
 
     /** The executor for one connection's steps. {@code remote} is null for an outbound connection. */
-    Executor of(Channel channel, @Nullable InetAddress remote) {
+    Executor executorFor(Channel channel, @Nullable InetAddress remote) {
         Connection connection = new Connection(channel, remote);
         unwatched(channel.closeFuture().addListener((ChannelFutureListener) closed -> forget(connection)));
         return connection;
@@ -52,7 +52,7 @@ final class HandshakeSteps implements AutoCloseable {
     }
 
     /** The number of connections with a queued step. */
-    synchronized int waiting() {
+    synchronized int queuedCount() {
         return dialled.size() + accepted.values().stream().mapToInt(Deque::size).sum();
     }
 
@@ -105,7 +105,7 @@ final class HandshakeSteps implements AutoCloseable {
         }
     }
 
-    /** Null if all queued connections have closed. */
+    /** Returns the next connection to serve; null if all queued connections have closed. */
     private synchronized @Nullable Connection next() {
         if (!dialled.isEmpty() || accepted.isEmpty()) {
             return dialled.pollFirst();
@@ -118,7 +118,7 @@ final class HandshakeSteps implements AutoCloseable {
         turns.remove();
         Connection newest = those.removeLast();
         if (!those.isEmpty()) {
-            accepted.put(address, those); // at the end of the order
+            accepted.put(address, those); // moves the address to the end of the round-robin order
         }
         return newest;
     }

@@ -23,13 +23,13 @@ record HostAddress(String host, int port) {
     static HostAddress parse(String text) {
         int colon = text.lastIndexOf(':');
         if (colon < 1) {
-            throw bad(text);
+            throw malformedAddress(text);
         }
         String host = text.substring(0, colon);
         if (host.startsWith("[") && host.endsWith("]")) {
             host = host.substring(1, host.length() - 1);
         } else if (host.indexOf(':') >= 0) {
-            throw bad(text);
+            throw malformedAddress(text);
         }
         if (host.equals("*")) {
             throw new IllegalArgumentException(
@@ -40,11 +40,11 @@ record HostAddress(String host, int port) {
                 || digits.isEmpty()
                 || digits.length() > 5
                 || !digits.chars().allMatch(c -> c >= '0' && c <= '9')) {
-            throw bad(text);
+            throw malformedAddress(text);
         }
         int port = Integer.parseInt(digits);
         if (port > MAX_PORT) {
-            throw bad(text);
+            throw malformedAddress(text);
         }
         return new HostAddress(host, port);
     }
@@ -83,7 +83,7 @@ record HostAddress(String host, int port) {
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
     }
 
-    private static IllegalArgumentException bad(String text) {
+    private static IllegalArgumentException malformedAddress(String text) {
         return new IllegalArgumentException("an address must be host:port or [v6]:port, not \"" + text + "\"");
     }
 }

@@ -7,7 +7,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Trusts as the JDK does, and also verifies the names that need {@link CertificateNames}. Thread safe. */
+/** The JDK's trust manager, extended to verify the host names that need {@link CertificateNames}. Thread safe. */
 final class HostNameTrust extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager jdk;
 
@@ -17,9 +17,9 @@ final class HostNameTrust extends X509ExtendedTrustManager {
 
     /** Turns off the JDK's host name check if this class has to verify the name. Call before the handshake. */
     static void prepare(SSLEngine engine) {
-        if (isBeyondJdk(engine.getPeerHost())) {
+        if (needsCustomNameCheck(engine.getPeerHost())) {
             SSLParameters parameters = engine.getSSLParameters();
-            parameters.setEndpointIdentificationAlgorithm(""); // null would leave it as it is
+            parameters.setEndpointIdentificationAlgorithm(""); // null would leave the setting unchanged
             engine.setSSLParameters(parameters);
         }
     }
@@ -29,12 +29,12 @@ final class HostNameTrust extends X509ExtendedTrustManager {
             throws CertificateException {
         jdk.checkServerTrusted(chain, authType, engine);
         String name = engine.getPeerHost();
-        if (isBeyondJdk(name)) {
+        if (needsCustomNameCheck(name)) {
             CertificateNames.verify(chain[0], name);
         }
     }
 
-    private static boolean isBeyondJdk(String name) {
+    private static boolean needsCustomNameCheck(String name) {
         return name != null && CertificateNames.needsOwnCheck(name);
     }
 

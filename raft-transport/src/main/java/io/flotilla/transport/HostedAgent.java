@@ -36,7 +36,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
     private static final int WOKEN = 3;
     private static final int ENDED = 4;
 
-    /** Consecutive iterations before the loop polls the network again. */
+    /** The maximum number of consecutive agent iterations before the event loop polls the network again. */
     private static final int MAX_ITERATIONS = 4;
 
     /** The minimum timer delay, so that a deadline that stays in the past does not cause a busy loop. */
@@ -86,8 +86,8 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
     }
 
     /**
-     * {@inheritDoc} It cannot wait on the loop itself. Within the agent's own iteration it returns false, and the
-     * agent stops after that iteration.
+     * {@inheritDoc} This method cannot wait when called on the event loop. If called from the agent's own iteration, it
+     * returns false, and the agent stops after that iteration.
      */
     @Override
     public boolean stop(long timeoutMs) {
@@ -101,12 +101,12 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         try {
             loop.execute(this::end);
         } catch (RejectedExecutionException e) {
-            return ended.isDone(); // the loop is gone, and its agents were closed before it
+            return ended.isDone(); // the event loop has stopped, and closed its agents first
         }
         return ended.awaitUninterruptibly(timeoutMs, TimeUnit.MILLISECONDS);
     }
 
-    /** Runs a few iterations. On the loop. */
+    /** Runs a few iterations of the agent. Event loop only. */
     @Override
     public void run() {
         for (int i = 0; i < MAX_ITERATIONS; i++) {
@@ -164,7 +164,10 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         }
     }
 
-    /** Keeps an earlier timer, which sets the next one when it fires. */
+    /**
+     * Sets a timer for the agent's next deadline. If an earlier timer is set, that timer stays and sets the next one
+     * when it fires.
+     */
     private void scheduleTimer() {
         if (deadlineNs == Long.MAX_VALUE) {
             return;

@@ -42,8 +42,11 @@ final class InboundConnections {
         return true;
     }
 
-    /** Registers a host's connection. Its previous one is closed before any frame of the new one is delivered. */
-    void accepted(String hostId, InboundHandler connection) {
+    /**
+     * Registers a host's new connection. The host's previous connection is closed before the new one delivers any
+     * frame.
+     */
+    void onHandshakeAccepted(String hostId, InboundHandler connection) {
         removePending(connection);
         InboundHandler former = byHost.put(hostId, connection);
         if (former != null) {
@@ -51,7 +54,7 @@ final class InboundConnections {
         }
     }
 
-    void closed(InboundHandler connection) {
+    void onClosed(InboundHandler connection) {
         removePending(connection);
         String hostId = connection.fromHostId();
         if (hostId != null) {
@@ -59,8 +62,8 @@ final class InboundConnections {
         }
     }
 
-    void sweep(long nowNs) {
-        all().forEach(connection -> connection.sweep(nowNs));
+    void checkTimeouts(long nowNs) {
+        all().forEach(connection -> connection.checkTimeouts(nowNs));
     }
 
     /** Closes the connections whose keepalives have timed out, and reports each host and its idle time. */

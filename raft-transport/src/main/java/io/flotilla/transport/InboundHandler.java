@@ -45,8 +45,8 @@ final class InboundHandler extends ConnectionHandler {
     }
 
     @Override
-    void sweep(long nowNs) {
-        super.sweep(nowNs);
+    void checkTimeouts(long nowNs) {
+        super.checkTimeouts(nowNs);
         // A pause of this process must not count as idle time, because data may be waiting unread.
         long passedNs = Math.min(nowNs - sweptNs, context.keepaliveIntervalNs);
         sweptNs = nowNs;
@@ -80,7 +80,7 @@ final class InboundHandler extends ConnectionHandler {
         byte[] answer = context.listener().handshake(host);
         fromHostId = host;
         accept();
-        connections.accepted(host, this);
+        connections.onHandshakeAccepted(host, this);
         ByteBuf out = channel().alloc().buffer(answer.length).writeBytes(answer);
         unwatched(channel().writeAndFlush(out, channel().voidPromise()));
     }
@@ -97,7 +97,7 @@ final class InboundHandler extends ConnectionHandler {
 
     @Override
     void onClosed(CloseReason reason, String problem) {
-        connections.closed(this);
+        connections.onClosed(this);
     }
 
     @Override

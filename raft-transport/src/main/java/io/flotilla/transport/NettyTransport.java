@@ -92,15 +92,15 @@ public final class NettyTransport implements Transport {
         return factory(config, InetAddress::getAllByName);
     }
 
-    /** As above, with a custom resolver. */
+    /** Like {@link #factory(NettyTransportConfig)}, with a custom DNS resolver. */
     static TransportFactory factory(NettyTransportConfig config, Dialler.Resolver resolver) {
         return factory(config, resolver, DirectMemory.ofJvm());
     }
 
-    /** As above, with a separate memory budget. */
+    /** Like {@link #factory(NettyTransportConfig)}, with a custom DNS resolver and a separate memory budget. */
     static TransportFactory factory(NettyTransportConfig config, Dialler.Resolver resolver, DirectMemory memory) {
         return (deployment, hostId, listenAddress, clock) -> {
-            NettyVersion.require();
+            NettyVersion.requireSupported();
             try {
                 return create(
                         config,
@@ -143,7 +143,7 @@ public final class NettyTransport implements Transport {
         }
         started = true;
         context.setListener(listener);
-        ChannelFuture bound = Acceptor.bind(whereToListen(), context, options, loops, tls, inbound);
+        ChannelFuture bound = Acceptor.bind(resolveListenAddress(), context, options, loops, tls, inbound);
         server = bound.channel(); // set early, because a first handshake needs the local address
         if (!bound.awaitUninterruptibly().isSuccess()) {
             throw new TransportException(
@@ -165,7 +165,7 @@ public final class NettyTransport implements Transport {
         applyAddresses();
     }
 
-    private InetSocketAddress whereToListen() throws TransportException {
+    private InetSocketAddress resolveListenAddress() throws TransportException {
         InetAddress literal = listenAddress.literal();
         if (literal != null) {
             return new InetSocketAddress(literal, listenAddress.port());
@@ -180,7 +180,7 @@ public final class NettyTransport implements Transport {
                     e);
         }
         if (found.isLoopbackAddress() && !listenAddress.isLoopback()) {
-            // Debian gives a machine's own name to 127.0.1.1.
+            // Debian resolves a machine's own host name to 127.0.1.1.
             listenWarning = "host " + context.hostId + " listens on " + found.getHostAddress()
                     + ", which other machines cannot reach, because " + listenAddress.host()
                     + " resolves to it locally (/etc/hosts); listen on the network address, or on 0.0.0.0 and"
@@ -279,7 +279,7 @@ public final class NettyTransport implements Transport {
         return warnings;
     }
 
-    /** Connections closed since start, by reason. Any thread. */
+    /** Connections closed since start, by reason. Thread safe. */
     public Map<CloseReason, Long> closeCounts() {
         return context.stats.closeCounts();
     }
@@ -334,7 +334,7 @@ public final class NettyTransport implements Transport {
             }
         });
         // Publish the lanes before dialling, because the listener sends as soon as it is notified of a connection.
-        // Publish the array for flush before the map for send.
+        // Publish the array that flush() reads before the map that send() reads.
         laneArray = order.toArray(new OutboundLane[0]);
         lanes = after;
         changes.forEach(loop::execute);
@@ -346,7 +346,7 @@ public final class NettyTransport implements Transport {
             tlsCheckedNs = now;
             tls.scheduleReload();
         }
-        inbound.sweep(now);
+        inbound.checkTimeouts(now);
         inbound.closeTimedOut(context.frameTimeoutNs, (host, silentNs) -> {
             OutboundLane back = lanes.get(host);
             if (back != null) {
@@ -367,7 +367,7 @@ public final class NettyTransport implements Transport {
                 } catch (IllegalArgumentException e) {
                     return "host " + entry.getKey() + ": " + e.getMessage();
                 }
-                if (isBarred(all.get(all.size() - 1))) {
+                if (isPlaintextForbidden(all.get(all.size() - 1))) {
                     return plaintextRefusal("host " + entry.getKey() + " at " + text);
                 }
             }
@@ -379,13 +379,13 @@ public final class NettyTransport implements Transport {
     @Override
     public @Nullable String refusal(String address) {
         try {
-            return isBarred(HostAddress.parse(address)) ? plaintextRefusal(address) : null;
+            return isPlaintextForbidden(HostAddress.parse(address)) ? plaintextRefusal(address) : null;
         } catch (IllegalArgumentException e) {
             return String.valueOf(e.getMessage());
         }
     }
 
-    private boolean isBarred(HostAddress address) {
+    private boolean isPlaintextForbidden(HostAddress address) {
         return tls == null && !config.insecure() && !address.isLoopback();
     }
 

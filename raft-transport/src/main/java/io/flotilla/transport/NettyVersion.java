@@ -18,11 +18,11 @@ final class NettyVersion {
     private NettyVersion() {}
 
     /** @throws TransportException naming every module that is too old */
-    static void require() throws TransportException {
+    static void requireSupported() throws TransportException {
         List<String> old = new ArrayList<>();
         for (Class<?> each : List.of(PlatformDependent.class, ByteBuf.class, EventLoop.class, SslHandler.class)) {
             Package part = each.getPackage();
-            String problem = tooOld(part.getImplementationTitle(), part.getImplementationVersion());
+            String problem = describeIfTooOld(part.getImplementationTitle(), part.getImplementationVersion());
             if (problem != null) {
                 old.add(problem);
             }
@@ -40,7 +40,7 @@ final class NettyVersion {
     /**
      * The jar's title and version if it is an older Netty. Null otherwise, or if they are unknown, as in an uber jar.
      */
-    static @Nullable String tooOld(@Nullable String title, @Nullable String version) {
+    static @Nullable String describeIfTooOld(@Nullable String title, @Nullable String version) {
         if (title == null || version == null || !title.startsWith(TITLE)) {
             return null;
         }

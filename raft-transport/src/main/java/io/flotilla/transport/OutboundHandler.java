@@ -41,7 +41,7 @@ final class OutboundHandler extends ConnectionHandler {
         unwatched(channel().writeAndFlush(out, channel().voidPromise()));
     }
 
-    /** Sends a keepalive, unless the channel is backed up. The pending data then serves as one. */
+    /** Sends a keepalive, unless the channel is backed up. The pending data then serves as the keepalive. */
     void sendKeepalive() {
         if (channel().isWritable()) {
             ByteBuf out = channel().alloc().buffer(keepalive.length).writeBytes(keepalive);

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class OutboundLane {
-    /** Write rounds per drain, before yielding to other connections. */
+    /** The maximum number of write rounds in one drain, before yielding to other connections. */
     private static final int MAX_DRAIN_ROUNDS = 16;
 
     private final String hostId;
@@ -36,7 +36,7 @@ final class OutboundLane {
     private final Runnable unreachableTask = this::notifyUnreachable;
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
     private final AtomicBoolean unreachableScheduled = new AtomicBoolean();
-    /** In order of preference; never empty. */
+    /** The host's addresses in order of preference; never empty. */
     private List<HostAddress> addresses;
 
     private @Nullable OutboundHandler connection;
@@ -74,7 +74,7 @@ final class OutboundLane {
         return hostId;
     }
 
-    /** Queues a copy of the frame; false if it was dropped. Any thread. */
+    /** Queues a copy of the frame; false if it was dropped. Thread safe. */
     boolean send(FrameParts frame) {
         if (outbox.offer(frame)) {
             return true;
@@ -85,7 +85,7 @@ final class OutboundLane {
         return false;
     }
 
-    /** Sends what is queued, at once on the event loop, soon from any other thread. */
+    /** Sends the queued frames: immediately if called on the event loop, and otherwise asynchronously. */
     void flush() {
         if (!outbox.isPending()) {
             return;
@@ -97,9 +97,9 @@ final class OutboundLane {
         }
     }
 
-    /** For status. Any thread. */
+    /** Returns the connection's status. Thread safe. */
     ConnectionInfo info() {
-        return new ConnectionInfo(connected, outbox.sent(), outbox.dropped(), connected ? "" : lastProblem);
+        return new ConnectionInfo(connected, outbox.framesSent(), outbox.framesDropped(), connected ? "" : lastProblem);
     }
 
     /** Sets the addresses and dials. A connection to any other address is closed, which causes a redial. */
@@ -131,7 +131,7 @@ final class OutboundLane {
         dialNow();
     }
 
-    /** Ends the connection and dials no more. */
+    /** Closes the connection and stops reconnecting. */
     void close() {
         closed = true;
         if (redial != null) {
@@ -149,7 +149,7 @@ final class OutboundLane {
         if (connection == null) {
             return;
         }
-        connection.sweep(nowNs);
+        connection.checkTimeouts(nowNs);
         if (up != null && stall.stalledNs(up, nowNs) > context.frameTimeoutNs) {
             connection.close(CloseReason.STALLED, hostId + " has stopped reading from the connection");
         } else if (up != null && nowNs - keepaliveSentNs >= context.keepaliveIntervalNs) {
@@ -159,8 +159,8 @@ final class OutboundLane {
     }
 
     /**
-     * The host's inbound connection has been idle for {@code silentNs}. An older outbound one is presumed broken too,
-     * and is redialled.
+     * Called when the host's inbound connection has been idle for {@code silentNs}. An outbound connection older than
+     * that is presumed broken too, and is redialled.
      */
     void onKeepaliveTimeout(long silentNs, long nowNs) {
         if (connection != null && up != null && nowNs - upSinceNs > silentNs) {
@@ -217,11 +217,11 @@ final class OutboundLane {
         outbox.close();
         DialRound present = round;
         if (wasUp || present == null) {
-            failed(problem);
+            onDialFailed(problem);
         } else {
-            present.failed(problem);
-            reachedLast = null; // it was tried first
-            dialNext(present.isOf(addresses) ? present : new DialRound(addresses, null));
+            present.recordFailure(problem);
+            reachedLast = null; // the last working target was tried first, so it has failed
+            dialNext(present.hasAddresses(addresses) ? present : new DialRound(addresses, null));
         }
     }
 
@@ -259,10 +259,10 @@ final class OutboundLane {
             if (closed) {
                 return;
             }
-            if (!present.isOf(addresses)) {
+            if (!present.hasAddresses(addresses)) {
                 dialNow();
             } else if (next == null) {
-                failed(present.describeFailures());
+                onDialFailed(present.describeFailures());
             } else {
                 connect(next);
             }
@@ -286,7 +286,7 @@ final class OutboundLane {
         });
     }
 
-    private void failed(String problem) {
+    private void onDialFailed(String problem) {
         round = null;
         lastProblem = problem;
         if (closed) {

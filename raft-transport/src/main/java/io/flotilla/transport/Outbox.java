@@ -73,7 +73,10 @@ final class Outbox {
         }
     }
 
-    /** Whether frames are queued. A hint for any thread, which never misses that thread's own frames. */
+    /**
+     * Whether frames are queued. Any thread may call this. The result may be stale, but always reflects frames that the
+     * calling thread queued.
+     */
     boolean isPending() {
         return pending;
     }
@@ -120,13 +123,13 @@ final class Outbox {
         }
     }
 
-    /** Frames passed to the network. They are counted only when the queue becomes empty. */
-    synchronized long sent() {
+    /** The number of frames passed to the network. It is updated only when the queue becomes empty. */
+    synchronized long framesSent() {
         return sent;
     }
 
-    /** Frames that were rejected, or dropped with their connection. */
-    synchronized long dropped() {
+    /** The number of frames that were rejected, or dropped with their connection. */
+    synchronized long framesDropped() {
         return dropped;
     }
 }

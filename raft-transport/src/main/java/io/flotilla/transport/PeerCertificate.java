@@ -31,7 +31,7 @@ final class PeerCertificate {
         return hostId(certificate, deployment);
     }
 
-    /** As above, of one certificate. */
+    /** Like {@link #hostId(SSLSession, String)}, for a given certificate. */
     static String hostId(X509Certificate certificate, String deployment) throws SSLPeerUnverifiedException {
         String prefix = SCHEME + deployment + "/";
         String found = null;

@@ -17,8 +17,8 @@ record SocketOptions(ByteBufAllocator allocator, int connectTimeoutMs, int userT
     private static final int MAX_READ_BYTES = 256 << 10;
 
     /**
-     * A backlog must move from the socket to the engine's queue. Only there does the engine see it, so that it postpones
-     * its timeouts, and lets pulses pass.
+     * The maximum socket reads per poll. It must be high enough to move a backlog into the engine's queue. Only there
+     * can the engine see the backlog, postpone its timeouts, and let host-level heartbeats (pulses) overtake it.
      */
     private static final int READS_PER_POLL = 16;
     /** Limits Netty's write buffer. Further frames wait in the outbox, where control frames overtake data. */

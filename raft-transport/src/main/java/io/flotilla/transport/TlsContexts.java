@@ -18,12 +18,12 @@ final class TlsContexts implements AutoCloseable {
     TlsContexts(NettyTransportConfig.TlsFiles files, String deployment, String hostId, int handshakeTimeoutMs)
             throws TransportException {
         this.handshakeTimeoutMs = handshakeTimeoutMs;
-        this.credentials =
-                new TlsCredentials(files, read -> requireOwn(files, read, deployment, hostId), InstantSource.system());
+        this.credentials = new TlsCredentials(
+                files, read -> requireOwnCertificate(files, read, deployment, hostId), InstantSource.system());
         this.steps = new HandshakeSteps(hostId);
     }
 
-    private static void requireOwn(
+    private static void requireOwnCertificate(
             NettyTransportConfig.TlsFiles files, CertificateFiles read, String deployment, String hostId)
             throws TransportException {
         try {
@@ -39,20 +39,23 @@ final class TlsContexts implements AutoCloseable {
         }
     }
 
-    /** For a connection that was accepted from {@code remote}. */
-    SslHandler server(Channel channel, InetAddress remote) {
-        return bounded(credentials.server(channel.alloc(), steps.of(channel, remote)));
+    /** Creates the TLS handler for an inbound connection from {@code remote}. */
+    SslHandler serverHandler(Channel channel, InetAddress remote) {
+        return withHandshakeTimeout(credentials.serverHandler(channel.alloc(), steps.executorFor(channel, remote)));
     }
 
-    /** For a dialled connection; the certificate must be valid for the name or address that was dialled. */
-    SslHandler client(Channel channel, HostAddress dialled) {
-        return bounded(credentials.client(
-                channel.alloc(), dialled.hostWithoutScope(), dialled.port(), steps.of(channel, null)));
+    /**
+     * Creates the TLS handler for an outbound connection. The peer's certificate must be valid for the name or address
+     * that was dialled.
+     */
+    SslHandler clientHandler(Channel channel, HostAddress dialled) {
+        return withHandshakeTimeout(credentials.clientHandler(
+                channel.alloc(), dialled.hostWithoutScope(), dialled.port(), steps.executorFor(channel, null)));
     }
 
-    /** Connections that wait for a step of their handshake. */
+    /** The number of connections with a queued handshake step. */
     int waitingSteps() {
-        return steps.waiting();
+        return steps.queuedCount();
     }
 
     /** Checks for renewed files on the handshake thread. */
@@ -70,7 +73,7 @@ final class TlsContexts implements AutoCloseable {
         steps.close();
     }
 
-    private SslHandler bounded(SslHandler handler) {
+    private SslHandler withHandshakeTimeout(SslHandler handler) {
         handler.setHandshakeTimeoutMillis(handshakeTimeoutMs);
         return handler;
     }

@@ -44,7 +44,7 @@ public final class TlsCredentials {
     private final Check check;
     private final InstantSource time;
     private volatile Loaded loaded;
-    /** Why newer files are not used; null while the newest are. */
+    /** Why the last reload failed; null while the newest files are in use. */
     private volatile @Nullable String problem;
 
     /** The attributes of the files that caused {@link #problem}. */
@@ -76,7 +76,7 @@ public final class TlsCredentials {
     }
 
     /** The TLS handler of an inbound connection. It requires a client certificate from a trusted CA. */
-    SslHandler server(ByteBufAllocator allocator, Executor steps) {
+    SslHandler serverHandler(ByteBufAllocator allocator, Executor steps) {
         return loaded.server.newHandler(allocator, steps);
     }
 
@@ -84,7 +84,7 @@ public final class TlsCredentials {
      * The TLS handler of an outbound connection. The peer's certificate must be valid for {@code host}, a name or an
      * address.
      */
-    SslHandler client(ByteBufAllocator allocator, String host, int port, Executor steps) {
+    SslHandler clientHandler(ByteBufAllocator allocator, String host, int port, Executor steps) {
         SslHandler handler = loaded.client.newHandler(allocator, host, port, steps);
         HostNameTrust.prepare(handler.engine());
         return handler;
@@ -92,7 +92,7 @@ public final class TlsCredentials {
 
     /** Reloads changed files and logs expiry warnings. Call it about once a minute. Blocks on disk I/O. */
     public synchronized void look() {
-        List<Object> state = state();
+        List<Object> state = fileAttributes();
         if (!state.equals(loaded.state) && !state.equals(refusedState)) {
             try {
                 loaded = load();
@@ -126,7 +126,7 @@ public final class TlsCredentials {
     }
 
     private Loaded load() throws TransportException {
-        List<Object> state = state();
+        List<Object> state = fileAttributes();
         CertificateFiles read = CertificateFiles.read(files, time.instant());
         check.accept(read);
         try {
@@ -139,12 +139,12 @@ public final class TlsCredentials {
             SslContext client = SslContextBuilder.forClient()
                     .sslProvider(SslProvider.JDK)
                     .protocols(PROTOCOL)
-                    .trustManager(new HostNameTrust(read.trust()))
+                    .trustManager(new HostNameTrust(read.trustManager()))
                     .keyManager(read.key(), read.chain())
                     .endpointIdentificationAlgorithm("HTTPS")
                     .build();
             List<Expiry> expiries = new ArrayList<>(List.of(Expiry.ofCertificate(files, read.end())));
-            read.authorityEnd().ifPresent(end -> expiries.add(Expiry.ofAuthority(files, end)));
+            read.caExpiry().ifPresent(end -> expiries.add(Expiry.ofAuthority(files, end)));
             return new Loaded(server, client, expiries, state);
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
             throw CertificateFiles.unusable(files, e);
@@ -152,7 +152,7 @@ public final class TlsCredentials {
     }
 
     /** The files' attributes, which change when a file is written or replaced. */
-    private List<Object> state() {
+    private List<Object> fileAttributes() {
         List<Object> state = new ArrayList<>();
         for (Path file : List.of(files.ca(), files.certificate(), files.key())) {
             try {

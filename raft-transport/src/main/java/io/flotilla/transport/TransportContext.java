@@ -23,7 +23,10 @@ final class TransportContext {
     final RateLimitedLog rateLimitedLog;
     final long handshakeTimeoutNs;
     final long frameTimeoutNs;
-    /** The interval between keepalives. It lets a few be late before {@link #frameTimeoutNs} closes the connection. */
+    /**
+     * The interval between keepalives. A few keepalives may be late before {@link #frameTimeoutNs} closes the
+     * connection.
+     */
     final long keepaliveIntervalNs;
 
     private volatile @Nullable TransportListener listener;

@@ -69,7 +69,10 @@ public record TransportLimits(
                 maxQueuedBytes, handshakeTimeoutMs, frameTimeoutMs, reconnectMinMs, reconnectMaxMs, inAll, perAddress);
     }
 
-    /** The TCP user timeout. It is longer than {@link #frameTimeoutMs}, which gives a more specific reason. */
+    /**
+     * The TCP user timeout. It is longer than {@link #frameTimeoutMs}, so that the frame timeout fires first and
+     * reports a more specific reason.
+     */
     int silenceTimeoutMs() {
         return (int) Math.min(Integer.MAX_VALUE, Math.max(LEAST_SILENCE_MS, 2L * frameTimeoutMs));
     }

@@ -29,7 +29,7 @@ class HandshakeStepsTest {
     @BeforeEach
     void keepTheThreadBusy() {
         CountDownLatch begun = new CountDownLatch(1);
-        steps.of(new EmbeddedChannel(), null).execute(() -> {
+        steps.executorFor(new EmbeddedChannel(), null).execute(() -> {
             begun.countDown();
             await(firstMayEnd);
         });
@@ -49,11 +49,11 @@ class HandshakeStepsTest {
             flood.add(channel);
             add(channel, i % 2 == 0 ? "10.0.0.1" : null, "flood");
         }
-        assertThat(steps.waiting()).isEqualTo(100);
+        assertThat(steps.queuedCount()).isEqualTo(100);
         flood.forEach(channel -> unwatched(channel.close()));
-        assertThat(steps.waiting()).isZero();
+        assertThat(steps.queuedCount()).isZero();
         add(flood.get(0), "10.0.0.1", "flood");
-        assertThat(steps.waiting()).isZero();
+        assertThat(steps.queuedCount()).isZero();
         add(new EmbeddedChannel(), "10.0.0.1", "open");
         assertThat(doneInTheEnd(1)).containsExactly("open");
     }
@@ -72,7 +72,7 @@ class HandshakeStepsTest {
 
     @Test
     void aStepThatThrowsCostsNoOther() throws Exception {
-        steps.of(new EmbeddedChannel(), null).execute(() -> {
+        steps.executorFor(new EmbeddedChannel(), null).execute(() -> {
             done.add("thrown");
             throw new IllegalStateException("thrown by the test");
         });
@@ -81,7 +81,7 @@ class HandshakeStepsTest {
     }
 
     private void add(EmbeddedChannel channel, @Nullable String remote, String name) throws UnknownHostException {
-        Executor connection = steps.of(channel, remote == null ? null : InetAddress.getByName(remote));
+        Executor connection = steps.executorFor(channel, remote == null ? null : InetAddress.getByName(remote));
         connection.execute(() -> done.add(name));
     }
 

@@ -22,12 +22,12 @@ class NettyVersionTest {
         ",                4.1.0,         false",
     })
     void partsBefore42AreTooOld(String title, String version, boolean refused) {
-        assertThat(NettyVersion.tooOld(title, version)).isEqualTo(refused ? title + " " + version : null);
+        assertThat(NettyVersion.describeIfTooOld(title, version)).isEqualTo(refused ? title + " " + version : null);
     }
 
     @Test
     void whatThisBuildUsesWillDo() {
-        assertThatCode(NettyVersion::require).doesNotThrowAnyException();
+        assertThatCode(NettyVersion::requireSupported).doesNotThrowAnyException();
     }
 
     @Test

@@ -92,13 +92,13 @@ public class OutboxLincheckTest {
     /** Frames that were handed over, and frames that were not. */
     @Operation
     public long sent() {
-        return outbox.sent();
+        return outbox.framesSent();
     }
 
     /** Frames that were dropped. */
     @Operation
     public long dropped() {
-        return outbox.dropped();
+        return outbox.framesDropped();
     }
 
     @Test

@@ -56,7 +56,7 @@ class OutboxTest {
 
         assertThat(drained()).isEqualTo("X".repeat(10) + "Y".repeat(10) + "a".repeat(10) + "b".repeat(10));
         assertThat(outbox.isPending()).isFalse();
-        assertThat(outbox.sent()).isEqualTo(4);
+        assertThat(outbox.framesSent()).isEqualTo(4);
     }
 
     @Test
@@ -66,7 +66,7 @@ class OutboxTest {
         assertThat(offer('b', 1, false)).isFalse();
         assertThat(offer('X', TransportLimits.CONTROL_RESERVE_BYTES, true)).isTrue();
         assertThat(offer('Y', 1, true)).isFalse();
-        assertThat(outbox.dropped()).isEqualTo(2);
+        assertThat(outbox.framesDropped()).isEqualTo(2);
 
         drained();
         assertThat(offer('c', MAX_BYTES, false)).as("what was sent makes room").isTrue();
@@ -79,7 +79,7 @@ class OutboxTest {
         assertThat(offer('b', 1, false)).isTrue();
         outbox.close();
         assertThat(outbox.poll()).isNull();
-        assertThat(outbox.dropped()).isEqualTo(2);
+        assertThat(outbox.framesDropped()).isEqualTo(2);
         outbox.open();
         assertThat(drained()).isEmpty();
         assertThat(offer('c', MAX_BYTES, false))
@@ -93,7 +93,7 @@ class OutboxTest {
         starved.open();
         assertThat(starved.offer(frame('a', 10, false))).isFalse();
         assertThat(starved.offer(frame('b', 10, true))).isFalse();
-        assertThat(starved.dropped()).isEqualTo(2);
+        assertThat(starved.framesDropped()).isEqualTo(2);
         assertThat(starved.isPending()).isFalse();
     }
 
