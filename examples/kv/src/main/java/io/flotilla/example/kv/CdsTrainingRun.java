@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * classes that a node loads. Nodes start faster with that class data sharing (CDS) archive.
  */
 final class CdsTrainingRun {
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(20);
+    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(20);
     private static final long PAUSE_MS = 20;
 
     private CdsTrainingRun() {}
@@ -36,7 +36,7 @@ final class CdsTrainingRun {
         try (KvNode node = KvNode.start(config)) {
             long startNs = System.nanoTime();
             while (!send(node, "GET /readyz").startsWith("HTTP/1.1 200")) {
-                if (System.nanoTime() - startNs > PATIENCE_NS) {
+                if (System.nanoTime() - startNs > TIMEOUT_NS) {
                     throw new IOException("the node did not become ready: " + send(node, "GET /readyz"));
                 }
                 Thread.sleep(PAUSE_MS);

@@ -69,32 +69,32 @@ public final class KvNode implements AutoCloseable {
     private final @Nullable ThriftServer thrift;
 
     private KvNode(KvConfig given, Duration joinTimeout) throws KvStoreException, IOException {
-        KvConfig config = complete(given, joinTimeout);
+        KvConfig config = completeFromSeeds(given, joinTimeout);
         boolean joins = config.join() != null && !config.isInitialMember() && !config.hasJoined();
         try {
             AccessControl access = AccessControl.of(config.clients().authFile(), config.deployment());
-            KvMetrics metrics = opened(new KvMetrics(config.hostId()));
-            GroupMachines machines = opened(new GroupMachines(config));
+            KvMetrics metrics = closeOnShutdown(new KvMetrics(config.hostId()));
+            GroupMachines machines = closeOnShutdown(new GroupMachines(config));
             NodeTransport transport = new NodeTransport(HostWiring.transport(config));
-            NodeHost host = opened(NodeHost.open(HostWiring.host(config, transport, machines, metrics)));
+            NodeHost host = closeOnShutdown(NodeHost.open(HostWiring.host(config, transport, machines, metrics)));
             KvStore store = machines.store();
             NodeRecord.write(config, joins ? config.join() : null);
-            NodeParts parts = opened(new NodeParts(config, host, store, metrics, access, joins));
+            NodeParts parts = closeOnShutdown(new NodeParts(config, host, store, metrics, access, joins));
             failure = parts.failure();
             KvService service = parts.service();
             Listener.Loops loops = Runtime.getRuntime().availableProcessors() <= FEW_PROCESSORS
                     ? Listener.shared(transport::serverOnLoops)
                     : Listener.own(config.threads());
-            http = opened(HttpServer.start(
-                    listening(config, config.httpPort()),
+            http = closeOnShutdown(HttpServer.start(
+                    listenAddress(config, config.httpPort()),
                     loops,
                     HttpLimits.DEFAULT.withBodyBytes(config.httpMaxBodyBytes()),
                     HostWiring.httpSecurity(config, access),
                     service));
             thrift = config.thriftPort() == KvConfig.NO_PORT
                     ? null
-                    : opened(ThriftServer.start(
-                            listening(config, config.thriftPort()),
+                    : closeOnShutdown(ThriftServer.start(
+                            listenAddress(config, config.thriftPort()),
                             loops,
                             ThriftLimits.DEFAULT,
                             HostWiring.thriftSecurity(config, access),
@@ -119,7 +119,7 @@ public final class KvNode implements AutoCloseable {
     }
 
     /** Completes the settings of a new node with information from its seeds. */
-    private static KvConfig complete(KvConfig given, Duration joinTimeout) throws IOException {
+    private static KvConfig completeFromSeeds(KvConfig given, Duration joinTimeout) throws IOException {
         if (given.cluster().expect() == 0) {
             if (given.join() != null && given.hasJoined()) {
                 Joining.verify(given);
@@ -134,13 +134,13 @@ public final class KvNode implements AutoCloseable {
         PortSecurity security = HostWiring.httpSecurity(
                 given,
                 AccessControl.of(given.clients().authFile(), discovery.info().deployment()));
-        try (HttpServer waiting =
-                HttpServer.waiting(listening(given, given.httpPort()), security, discovery::info, discovery::waiting)) {
+        try (HttpServer waiting = HttpServer.waiting(
+                listenAddress(given, given.httpPort()), security, discovery::info, discovery::waitingReason)) {
             return discovery.await();
         }
     }
 
-    private static InetSocketAddress listening(KvConfig config, int port) {
+    private static InetSocketAddress listenAddress(KvConfig config, int port) {
         return new InetSocketAddress(config.listen().host(), port);
     }
 
@@ -174,7 +174,7 @@ public final class KvNode implements AutoCloseable {
         try {
             KvNode node = start(KvConfigReader.read(arguments, System.getenv()));
             Runtime.getRuntime().addShutdownHook(new Thread(node::close, "kv-stop"));
-            // A signal ends the JVM during this wait.
+            // Reached only after a failure: on a signal, the JVM exits while join() is still waiting.
             System.err.println("flotilla-kv: exiting after a failure: " + node.failure.join() + "; restart the node");
             // A failed disk may also block the shutdown hook.
             CompletableFuture.delayedExecutor(EXIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
@@ -195,7 +195,8 @@ public final class KvNode implements AutoCloseable {
      *
      * @throws FlotillaException if the host cannot be opened or contradicts what its directory records
      * @throws KvStoreException if the state cannot be opened
-     * @throws JoinException if the {@code --join} target does not respond, or its cluster conflicts with the settings
+     * @throws io.flotilla.example.kv.node.JoinException if the {@code --join} target does not respond, or its
+     *     cluster conflicts with the settings
      * @throws IOException if HTTP or Thrift cannot listen
      */
     public static KvNode start(KvConfig config) throws KvStoreException, IOException {
@@ -232,7 +233,7 @@ public final class KvNode implements AutoCloseable {
         }
     }
 
-    private <T extends AutoCloseable> T opened(T newest) {
+    private <T extends AutoCloseable> T closeOnShutdown(T newest) {
         opened.addFirst(newest);
         return newest;
     }

@@ -17,7 +17,7 @@ import java.util.function.LongUnaryOperator;
 final class RepairCheck {
     private RepairCheck() {}
 
-    /** Call it before the host is opened, which would create an empty log store. */
+    /** Checks that the log store exists. Call this before opening the host, which would create an empty one. */
     static void requireLogStore(KvConfig config) {
         Path file = config.dataDir().resolve("raft").resolve("log").resolve("data.mdb");
         if (isLost(file)) {
@@ -27,18 +27,22 @@ final class RepairCheck {
         }
     }
 
-    /** Returns, by group, why a replica could not start. A lost state is no obstacle if the log can rebuild all of it. */
-    static Map<Long, String> damage(KvConfig config, StoppedHost host, List<RepairPlan> plans) throws KvStoreException {
+    /**
+     * Returns, by group, why a replica could not start. Missing state machine data is not reported if replaying the log
+     * can rebuild all of it.
+     */
+    static Map<Long, String> findDamage(KvConfig config, StoppedHost host, List<RepairPlan> plans)
+            throws KvStoreException {
         Path file = config.stateDir().resolve("data.mdb");
         if (isLost(file)) {
-            return damage(host, plans, group -> 0, "; the state file " + file + " is missing or empty");
+            return findDamage(host, plans, group -> 0, "; the state file " + file + " is missing or empty");
         }
         try (KvStore store = KvStore.open(config.stateDir(), config.identity())) {
-            return damage(host, plans, store::appliedIndex, "");
+            return findDamage(host, plans, store::appliedIndex, "");
         }
     }
 
-    private static Map<Long, String> damage(
+    private static Map<Long, String> findDamage(
             StoppedHost host, List<RepairPlan> plans, LongUnaryOperator appliedIndex, String cause) {
         Map<Long, String> damage = new TreeMap<>();
         for (RepairPlan plan : plans) {

@@ -61,18 +61,18 @@ final class RepairCommand {
             Settings settings = new Settings(arguments, KNOWN, problems);
             boolean discard = settings.flag("discard");
             boolean apply = settings.flag("apply");
-            Set<Long> chosen = groups(settings.get("groups"), problems);
+            Set<Long> chosen = parseGroups(settings.get("groups"), problems);
             String directory = settings.require("data.dir");
             if (!problems.isEmpty()) {
                 throw new KvConfigException(problems);
             }
             // The command opens no connection, so TLS settings are ignored.
-            KvConfig config = KvConfigReader.stopped(Path.of(directory));
+            KvConfig config = KvConfigReader.readForStoppedNode(Path.of(directory));
             RepairCheck.requireLogStore(config);
             try (StoppedHost host = StoppedHost.open(HostWiring.host(config))) {
                 out.println("node " + config.hostId() + " of deployment " + config.deployment());
                 List<RepairPlan> plans = plans(host, chosen);
-                Map<Long, String> damage = discard ? Map.of() : RepairCheck.damage(config, host, plans);
+                Map<Long, String> damage = discard ? Map.of() : RepairCheck.findDamage(config, host, plans);
                 return run(host, plans, damage, discard, apply, out);
             }
         } catch (KvConfigException e) {
@@ -85,7 +85,7 @@ final class RepairCommand {
     }
 
     /** Parses {@code --groups}. Returns null for all groups. */
-    private static @Nullable Set<Long> groups(@Nullable String text, List<String> problems) {
+    private static @Nullable Set<Long> parseGroups(@Nullable String text, List<String> problems) {
         if (text == null) {
             return null;
         }
@@ -117,7 +117,7 @@ final class RepairCommand {
         int left = 0;
         for (RepairPlan plan : plans) {
             boolean possible = discard || (plan.obstacle() == null && !damage.containsKey(plan.groupId()));
-            out.println(GroupNames.in(
+            out.println(GroupNames.nameMetadataGroup(
                     discard
                             ? "group " + plan.groupId() + ": delete the local replica (last index " + plan.lastIndex()
                                     + ")"

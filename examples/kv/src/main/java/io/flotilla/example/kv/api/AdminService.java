@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Operations on the cluster as a whole. Thread safe and non-blocking; futures fail with a {@link FlotillaException}. */
+/** Operations on the cluster as a whole. Thread safe and non-blocking; futures fail with a {@code FlotillaException}. */
 public interface AdminService {
     /** A configuration and the moves that it requires. */
     record Plan(PlacementConfig config, List<Move> moves) {}
@@ -21,16 +21,21 @@ public interface AdminService {
     /** Reads the configuration. Until one is stored, it has version 0 and lists the current members. */
     CompletableFuture<PlacementConfig> config();
 
-    /** Replaces the configuration that has the version of {@code next}, or only plans that. */
+    /**
+     * Replaces the configuration if its version equals that of {@code next}. With {@code dryRun}, only returns the
+     * plan.
+     */
     CompletableFuture<Plan> configure(PlacementConfig next, boolean dryRun);
 
     /** Returns the cluster's status. It needs no quorum, and is up to a second old. */
     CompletableFuture<ClusterStatus> status();
 
-    /** As {@link #status}, for each group. */
+    /** Returns the state of each group. Like {@link #status}, it needs no quorum and is up to a second old. */
     CompletableFuture<List<ClusterStatus.Group>> groupStates();
 
-    /** As {@link #status}, for clients. */
+    /**
+     * Returns the addresses that clients route by. Like {@link #status}, it needs no quorum and is up to a second old.
+     */
     CompletableFuture<Routes> routes();
 
     /** Moves a node's leaderships away; {@code undo} lets it lead again. Returns the groups that it still leads. */
@@ -40,10 +45,13 @@ public interface AdminService {
 
     CompletableFuture<ConsistencyReport> check(long group);
 
-    /** Captures a state of the group that contains every acknowledged write. It expires after a minute without a read. */
+    /**
+     * Captures a state of the group that contains every acknowledged write. The view expires after a minute without a
+     * read.
+     */
     CompletableFuture<BackupView> openBackup(long group);
 
-    /** Returns the encoded {@link KvPage} after a key. The last page releases the view. */
+    /** Returns the encoded {@code KvPage} after a key. The last page releases the view. */
     CompletableFuture<byte[]> readBackup(String hostId, long id, byte[] after);
 
     /** Returns this node's metrics in Prometheus' text format. */

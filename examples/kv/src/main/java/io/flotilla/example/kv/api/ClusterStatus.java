@@ -37,7 +37,7 @@ public record ClusterStatus(
             int leaders,
             @Nullable NodeReport report) {}
 
-    /** Something to act on. {@code severity} is error or warning. */
+    /** A problem that needs an operator's attention. {@code severity} is error or warning. */
     public record Problem(String severity, String message, String remedy) {}
 
     /** One group, as {@code GET /raft/groups} returns it. {@code leader} is empty if it has none. */

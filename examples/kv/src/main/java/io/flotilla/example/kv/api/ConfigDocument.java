@@ -57,14 +57,14 @@ public final class ConfigDocument {
                 0,
                 current.groups(),
                 number(document, "replicas", current.replicas()),
-                document.has("nodes") ? hosts(document.get("nodes"), current) : current.hosts(),
-                document.has("pins") ? pins(document.get("pins")) : current.pins(),
+                document.has("nodes") ? parseHosts(document.get("nodes"), current) : current.hosts(),
+                document.has("pins") ? parsePins(document.get("pins")) : current.pins(),
                 document.has("balancing")
-                        ? balancing(document.get("balancing"), current.balancing())
+                        ? parseBalancing(document.get("balancing"), current.balancing())
                         : current.balancing());
     }
 
-    private static SortedMap<String, PlacementConfig.Host> hosts(JsonElement json, PlacementConfig current) {
+    private static SortedMap<String, PlacementConfig.Host> parseHosts(JsonElement json, PlacementConfig current) {
         SortedMap<String, PlacementConfig.Host> hosts = new TreeMap<>();
         StrictJson.object(json, "nodes").asMap().forEach((id, value) -> {
             JsonObject node = StrictJson.object(value, "node " + id, "address", "zone", "leaving");
@@ -91,7 +91,7 @@ public final class ConfigDocument {
         return hosts;
     }
 
-    private static SortedMap<Long, List<String>> pins(JsonElement json) {
+    private static SortedMap<Long, List<String>> parsePins(JsonElement json) {
         SortedMap<Long, List<String>> pins = new TreeMap<>();
         StrictJson.object(json, "pins").asMap().forEach((group, nodes) -> {
             if (!group.matches("0|[1-9][0-9]{0,8}")) {
@@ -106,7 +106,7 @@ public final class ConfigDocument {
         return pins;
     }
 
-    private static PlacementConfig.Balancing balancing(JsonElement json, PlacementConfig.Balancing current) {
+    private static PlacementConfig.Balancing parseBalancing(JsonElement json, PlacementConfig.Balancing current) {
         JsonObject limits =
                 StrictJson.object(json, "balancing", "maxMoves", "maxMovesPerHost", "maxTransfers", "replaceAfter");
         return new PlacementConfig.Balancing(

@@ -17,7 +17,7 @@ public record Failure(Throwable cause, Outcome outcome, String message) {
     private static final Logger LOG = LoggerFactory.getLogger(Failure.class);
 
     public Failure {
-        message = Excerpts.message(GroupNames.in(message));
+        message = Excerpts.message(GroupNames.nameMetadataGroup(message));
     }
 
     /** The failure of a read, which never has an effect. */

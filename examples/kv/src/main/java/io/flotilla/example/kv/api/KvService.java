@@ -34,10 +34,13 @@ public interface KvService {
     /** Deletes a key. Completes like {@link #put}, even if the key was absent. */
     CompletableFuture<Long> delete(byte[] key);
 
-    /** Puts a value, or deletes the key if it is null, provided that the key has this revision; 0 means absent. */
+    /** Writes a key only if its revision is {@code ifRevision}, where 0 means absent. A null value deletes the key. */
     CompletableFuture<Swap> compareAndSet(byte[] key, byte @Nullable [] value, long ifRevision);
 
-    /** Runs operations, atomically within each group. Fails only if none was started; otherwise each has its own result. */
+    /**
+     * Runs operations, atomically within each group. The future fails only if no operation was started; otherwise each
+     * operation has its own result.
+     */
     CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops);
 
     /** Lists keys of all groups in unsigned byte order. Fails if any group cannot be read. */

@@ -15,7 +15,7 @@ public final class RequestLimits {
     private RequestLimits() {}
 
     /** Checks the number of operations, their keys, and the total size of keys and values. */
-    public static List<KvBatch.Op> batch(List<KvBatch.Op> ops) {
+    public static List<KvBatch.Op> checkedBatch(List<KvBatch.Op> ops) {
         checkOpCount(ops.size());
         long bytes = 0;
         for (KvBatch.Op op : ops) {
@@ -36,7 +36,7 @@ public final class RequestLimits {
     }
 
     /** Checks the arguments of a scan. An empty prefix or cursor does not restrict it. */
-    public static KvQuery.Scan scan(byte[] prefix, byte[] after, long limit) {
+    public static KvQuery.Scan checkedScan(byte[] prefix, byte[] after, long limit) {
         checkBound("prefix", prefix);
         checkBound("after", after);
         if (limit < 1 || limit > MAX_PAGE) {
@@ -45,7 +45,7 @@ public final class RequestLimits {
         return KvQuery.Scan.of(prefix, after, (int) limit);
     }
 
-    public static long revision(long ifRevision) {
+    public static long checkedRevision(long ifRevision) {
         if (ifRevision < 0) {
             throw new FlotillaException.InvalidRequest("ifRevision must be at least 0, not " + ifRevision);
         }

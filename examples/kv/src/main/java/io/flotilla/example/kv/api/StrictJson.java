@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 /** Parses clients' JSON strictly and within bounds. Methods throw {@link FlotillaException.InvalidRequest}. */
 public final class StrictJson {
     private static final int MAX_DEPTH = 8;
-    /** Bounds the memory of a tree: a body can hold a million empty arrays. */
+    /**
+     * The maximum number of JSON values in a body. It bounds the parsed tree's memory, because a body could hold a
+     * million empty arrays.
+     */
     private static final int MAX_VALUES = 100_000;
 
     private static final TypeAdapter<JsonElement> SCALARS = new Gson().getAdapter(JsonElement.class);
@@ -83,7 +86,7 @@ public final class StrictJson {
         return object;
     }
 
-    /** Requires an object. If {@code names} are given, it may have only those. */
+    /** Requires an object. If {@code names} are given, the object may have only those fields. */
     public static JsonObject object(@Nullable JsonElement value, String what, String... names) {
         if (!(value instanceof JsonObject object)) {
             throw mistyped(value, what, "an object");

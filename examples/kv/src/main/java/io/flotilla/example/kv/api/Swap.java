@@ -7,7 +7,7 @@ package io.flotilla.example.kv.api;
  */
 public record Swap(boolean applied, long revision) {
     /** Explains a mismatch to the client. */
-    public String mismatch(long ifRevision) {
+    public String mismatchMessage(long ifRevision) {
         return "the key has revision " + revision + ", not " + ifRevision + " (0 means absent); read it again";
     }
 }

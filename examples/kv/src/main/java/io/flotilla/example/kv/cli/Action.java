@@ -57,7 +57,7 @@ abstract class Action implements Callable<Integer> {
 
     /** A bar on standard error, drawn only on a terminal. */
     @SuppressWarnings("SystemConsoleNull") // JDK 17 has no Console.isTerminal
-    final ProgressBar progress(String task, long total) {
+    final ProgressBar progressBar(String task, long total) {
         ProgressBarBuilder bar = new ProgressBarBuilder()
                 .setTaskName(task)
                 .setInitialMax(total)
@@ -67,7 +67,7 @@ abstract class Action implements Callable<Integer> {
                 .build();
     }
 
-    static String size(long bytes) {
+    static String formatSize(long bytes) {
         return String.format(Locale.ROOT, "%.1f MiB", bytes / 1048576.0);
     }
 }

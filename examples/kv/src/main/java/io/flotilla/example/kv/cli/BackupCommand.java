@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         footerHeading = "%nExample:%n",
         footer = "  flotilla-kv backup /backup/kv.fkvb")
 final class BackupCommand extends ClusterAction {
-    /** Attempts per group. The second one finds the new leader. */
+    /** The number of download attempts per group. The second attempt finds the new leader. */
     private static final int ATTEMPTS = 2;
 
     @Parameters(paramLabel = "FILE", description = "Replaced only if the backup succeeds.")
@@ -55,7 +55,7 @@ final class BackupCommand extends ClusterAction {
                             StandardOpenOption.READ,
                             StandardOpenOption.WRITE,
                             StandardOpenOption.DELETE_ON_CLOSE);
-                    ProgressBar bar = progress("backup", source.groups())) {
+                    ProgressBar bar = progressBar("backup", source.groups())) {
                 BackupFile.Writer writer =
                         new BackupFile.Writer(Channels.newOutputStream(channel), source.deployment(), source.groups());
                 for (int group = 0; group < source.groups(); group++) {
@@ -84,12 +84,15 @@ final class BackupCommand extends ClusterAction {
                         Files.size(target),
                         "checksum",
                         checksum),
-                "Wrote " + keys + " keys of " + source.groups() + " groups to " + file + " (" + size(Files.size(target))
-                        + ").");
+                "Wrote " + keys + " keys of " + source.groups() + " groups to " + file + " ("
+                        + formatSize(Files.size(target)) + ").");
         return 0;
     }
 
-    /** A group is first downloaded to the spool file, so that it can start again if the node that holds its state fails. */
+    /**
+     * Copies one group into the backup through the spool file, so that the download can restart if the source node
+     * fails.
+     */
     private void copy(int group, FileChannel spool, BackupFile.Writer writer) throws IOException {
         writer.beginGroup(downloadWithRetry(group, spool));
         DataInputStream in = new DataInputStream(Channels.newInputStream(spool.position(0)));
@@ -119,13 +122,16 @@ final class BackupCommand extends ClusterAction {
         }
     }
 
-    /** Replaces the content of the spool file with the group's pages, each after its length. Returns their log index. */
+    /**
+     * Replaces the content of the spool file with the group's pages, each prefixed with its length. Returns their log
+     * index.
+     */
     private long download(int group, FileChannel spool) throws IOException {
         AdminService.BackupView view =
                 cluster.result("POST", Endpoints.target("/raft/backup", "group", group), AdminService.BackupView.class);
         DataOutputStream out = new DataOutputStream(Channels.newOutputStream(spool.truncate(0)));
         for (String after = ""; after != null; ) {
-            // One attempt: every endpoint would wait for the same node.
+            // Try only one endpoint: the others would forward the request to the same node.
             byte[] bytes = cluster.send(
                             "GET",
                             Endpoints.target("/raft/backup", "host", view.host(), "id", view.id(), "after", after),

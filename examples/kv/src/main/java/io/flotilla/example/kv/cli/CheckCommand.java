@@ -43,9 +43,10 @@ final class CheckCommand extends ClusterAction {
                         .toArray();
         List<Finding> findings = new ArrayList<>();
         cluster.timeout = Duration.ofMinutes(6);
-        try (ProgressBar bar = progress("check", groups.length)) {
+        try (ProgressBar bar = progressBar("check", groups.length)) {
             for (int next = 0; next < groups.length; ) {
-                // Each group waits for a node that does not answer, so the groups then share that wait.
+                // An unresponsive node delays every group's check. Once one is seen, check groups in parallel so that
+                // the delays overlap.
                 boolean waits = findings.stream().anyMatch(finding -> finding.problem.startsWith(NOT_CHECKED));
                 int end = Math.min(groups.length, next + (waits ? PARALLEL_GROUPS : 1));
                 findings.addAll(
@@ -64,7 +65,7 @@ final class CheckCommand extends ClusterAction {
         return findings.isEmpty() ? 0 : CommandFailure.FAILED;
     }
 
-    /** A group that cannot be checked must not hide the differences in the groups before it. */
+    /** Adds the differences found so far to a failure, so that a group that cannot be checked does not hide them. */
     private static CommandFailure withDifferences(CommandFailure failure, List<Finding> findings) {
         StringBuilder message = new StringBuilder(String.valueOf(failure.getMessage()));
         for (Finding finding : findings) {

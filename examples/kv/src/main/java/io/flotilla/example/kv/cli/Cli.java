@@ -61,7 +61,10 @@ import picocli.CommandLine.Command;
             "  flotilla-kv help backup"
         })
 public final class Cli {
-    /** The variable of each option that has one. A client's TLS files differ from a node's, and so do their names. */
+    /**
+     * Maps options to their environment variables. The TLS variables differ from a node's, because a client uses other
+     * files.
+     */
     private static final Map<String, String> VARIABLES = Map.of(
             "--endpoints",
             "FLOTILLA_ENDPOINTS",
@@ -131,7 +134,7 @@ public final class Cli {
                 .execute(ordered.toArray(String[]::new));
     }
 
-    /** Returns the values of the variables, by option. */
+    /** Returns the values of the environment variables, by option. */
     private static Map<String, String> defaults(List<String> arguments, Map<String, String> environment) {
         Map<String, String> defaults = new HashMap<>();
         VARIABLES.forEach((option, variable) -> {
@@ -140,7 +143,7 @@ public final class Cli {
                 defaults.put(option, value);
             }
         });
-        // A token file takes precedence over a token, but a variable must not override a flag.
+        // A token file takes precedence over a token, but an environment variable must not override a flag.
         if (arguments.stream()
                 .takeWhile(argument -> !argument.equals("--"))
                 .anyMatch(argument -> argument.equals("--token") || argument.startsWith("--token="))) {
@@ -161,7 +164,10 @@ public final class Cli {
         return e.getMessage() == null ? e.toString() : e.getMessage().replace("\n", "; ");
     }
 
-    /** For help and completion. {@code KvNode} runs the command itself, with the arguments of earlier releases. */
+    /**
+     * Declared only for help and shell completion. {@code KvNode} runs the command itself, with the arguments of
+     * earlier releases.
+     */
     @Command(
             name = "repair",
             description = "Recover a stopped node from permanent loss of quorum.",

@@ -11,7 +11,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Uses the nodes' probes to keep a command away from a node that is stopped, frozen or cut off. */
+/** Probes the nodes' health, so that a command avoids nodes that are stopped, frozen or cut off. */
 final class EndpointWatch {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
     private static final long CHECK_MS = 1_000;
@@ -35,10 +35,13 @@ final class EndpointWatch {
         this.probe = probe;
     }
 
-    /** Returns the position of the first ready node, counting on from {@code start}; or else of the best other one. */
+    /**
+     * Returns the position of the first ready node, searching from {@code start}. If none is ready, chooses the node
+     * with the best {@link State}.
+     */
     int choose(List<String> addresses, int start) throws IOException, InterruptedException {
         List<Future<State>> states = addresses.stream()
-                .map(address -> inBackground(() -> state(address, "/readyz")))
+                .map(address -> inBackground(() -> probeState(address, "/readyz")))
                 .toList();
         int best = start;
         State bestState = State.UNRESPONSIVE;
@@ -58,15 +61,15 @@ final class EndpointWatch {
 
     /** Whether the node leaves a probe unanswered. */
     boolean isUnresponsive(String address) throws InterruptedException {
-        return state(address, "/healthz") == State.UNRESPONSIVE;
+        return probeState(address, "/healthz") == State.UNRESPONSIVE;
     }
 
     /**
-     * Runs a request, which may take long, for as long as its node answers probes.
+     * Runs a possibly slow request, and gives up if its node stops answering probes.
      *
      * @throws HttpTimeoutException if the node has stopped answering; the request may have reached it
      */
-    <T> T whileAnswering(String address, Callable<T> request) throws IOException, InterruptedException {
+    <T> T callWhileResponsive(String address, Callable<T> request) throws IOException, InterruptedException {
         Future<T> response = inBackground(request);
         try {
             while (true) {
@@ -85,7 +88,7 @@ final class EndpointWatch {
         }
     }
 
-    private State state(String address, String path) throws InterruptedException {
+    private State probeState(String address, String path) throws InterruptedException {
         try {
             return probe.status(address, path, PROBE_TIMEOUT) == 200 ? State.READY : State.UNREADY;
         } catch (HttpTimeoutException e) {

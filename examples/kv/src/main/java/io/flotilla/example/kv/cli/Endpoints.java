@@ -28,7 +28,10 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that reach a cluster, and requests to it. A request moves on to the next endpoint only when that is safe. */
+/**
+ * Holds the options for connecting to a cluster, and sends requests to it. A request fails over to the next endpoint
+ * only when that is safe.
+ */
 final class Endpoints {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
@@ -77,7 +80,7 @@ final class Endpoints {
     private @Nullable NodeHttpClient http;
     private int current;
 
-    /** Whether probes have selected the current endpoint, and it has not failed since. */
+    /** Whether the current endpoint was selected by probing and has not failed since. */
     private boolean chosen;
 
     private final EndpointWatch watch = new EndpointWatch((address, path, limit) ->
@@ -96,7 +99,10 @@ final class Endpoints {
         return query.toString();
     }
 
-    /** Returns an instance for another thread, with the same client and endpoint. This one must have sent a request. */
+    /**
+     * Returns an instance for another thread, with the same client and endpoint. Call it only after this instance has
+     * sent a request.
+     */
     Endpoints copy() {
         Endpoints copy = new Endpoints();
         copy.addresses = addresses;
@@ -109,7 +115,7 @@ final class Endpoints {
         return copy;
     }
 
-    /** Returns the result of a request without a body. */
+    /** Sends a request that has no body, and returns the response's result. */
     JsonElement result(String method, String target) throws IOException {
         return envelope(send(method, target, new byte[0])).get("result");
     }
@@ -138,7 +144,7 @@ final class Endpoints {
                 }
                 HttpResponse<byte[]> response = addresses.size() == 1
                         ? exchange(address, method, target, body, timeout)
-                        : watch.whileAnswering(address, () -> exchange(address, method, target, body, timeout));
+                        : watch.callWhileResponsive(address, () -> exchange(address, method, target, body, timeout));
                 if (response.statusCode() < 300) {
                     chosen = true;
                     return response;
@@ -171,9 +177,12 @@ final class Endpoints {
         throw new CommandFailure(exitCode, String.join("; ", failures));
     }
 
-    /** Prefers a ready node. A write to a frozen one would have an unknown outcome, and an isolated one reports the others as down. */
+    /**
+     * Prefers a ready node. A write to a frozen node would have an unknown outcome, and an isolated node reports the
+     * others as down.
+     */
     private void chooseEndpoint() throws IOException {
-        var unused = client(); // created before the probes' threads use it
+        var unused = client(); // creates the client before the probe threads need it
         if (!chosen && addresses.size() > 1) {
             try {
                 current = watch.choose(addresses, current);

@@ -54,7 +54,7 @@ final class NodeCommands {
         int run() throws IOException, InterruptedException {
             long deadlineNs =
                     System.nanoTime() + Durations.parse("--wait", wait).toNanos();
-            try (ProgressBar bar = progress("remove " + node, replicas())) {
+            try (ProgressBar bar = progressBar("remove " + node, replicas())) {
                 String progress = requestRemoval();
                 while (progress != null) {
                     if (System.nanoTime() - deadlineNs >= 0) {

@@ -32,12 +32,12 @@ import picocli.CommandLine.Parameters;
 final class OfflineCommands {
     private OfflineCommands() {}
 
-    /** Opens the node's stores under the lock of its directory, which a running node holds. */
+    /** A command that locks the data directory and opens the node's stores. A running node holds that lock. */
     abstract static class OnStoppedNode extends Action {
         abstract int run(KvConfig config, StoppedHost host, KvStore store, List<RepairPlan> groups) throws Exception;
 
         final int open(Path dataDir) throws Exception {
-            KvConfig config = KvConfigReader.stopped(dataDir);
+            KvConfig config = KvConfigReader.readForStoppedNode(dataDir);
             try (StoppedHost host = openHost(config);
                     KvStore store = openStore(config, host)) {
                 return run(config, host, store, host.plans());
@@ -54,7 +54,7 @@ final class OfflineCommands {
         @Option(names = "--data.dir", required = true, paramLabel = "DIR")
         Path dataDir = Path.of("");
 
-        /** One replica. {@code appliedIndex} is that of its last command. */
+        /** One replica. {@code appliedIndex} is the index of its last command. */
         record Replica(String group, long lastTerm, long lastIndex, long appliedIndex, List<String> members) {}
 
         @Override
@@ -89,8 +89,9 @@ final class OfflineCommands {
                             logBytes,
                             "replicas",
                             replicas),
-                    "Node " + config.hostId() + " of " + config.deployment() + ": state " + size(state.fileBytes())
-                            + " (" + size(state.liveBytes()) + " live), log " + size(logBytes) + "\n\n" + table);
+                    "Node " + config.hostId() + " of " + config.deployment() + ": state "
+                            + formatSize(state.fileBytes()) + " (" + formatSize(state.liveBytes()) + " live), log "
+                            + formatSize(logBytes) + "\n\n" + table);
             return 0;
         }
     }
@@ -128,7 +129,7 @@ final class OfflineCommands {
         @Override
         int run(KvConfig config, StoppedHost host, KvStore store, List<RepairPlan> groups) {
             Map<String, String> damaged = new LinkedHashMap<>();
-            try (ProgressBar bar = progress("verify", groups.size())) {
+            try (ProgressBar bar = progressBar("verify", groups.size())) {
                 for (RepairPlan plan : groups) {
                     try (KvView view = store.freeze(plan.groupId())) {
                         if (plan.groupId() == Placement.METADATA_GROUP) {
@@ -166,9 +167,9 @@ final class OfflineCommands {
 
         @Override
         int run() throws Exception {
-            KvConfig config = KvConfigReader.stopped(dataDir);
+            KvConfig config = KvConfigReader.readForStoppedNode(dataDir);
             long before;
-            try (ProgressBar bar = progress("compact", 3)) {
+            try (ProgressBar bar = progressBar("compact", 3)) {
                 try (StoppedHost host = openHost(config)) {
                     before = bytes();
                     try (KvStore store = openStore(config, host)) {
@@ -186,7 +187,7 @@ final class OfflineCommands {
             }
             print(
                     Map.of("bytesBefore", before, "bytesAfter", bytes()),
-                    "Compacted " + dataDir + " from " + size(before) + " to " + size(bytes()) + ".");
+                    "Compacted " + dataDir + " from " + formatSize(before) + " to " + formatSize(bytes()) + ".");
             return 0;
         }
 
@@ -199,13 +200,19 @@ final class OfflineCommands {
         }
     }
 
-    /** Opening creates a missing store, which would hide the loss from this command and from later ones. */
+    /**
+     * Opens the host only if its log store exists. Opening would create a missing store, and hide the loss from this
+     * and later commands.
+     */
     private static StoppedHost openHost(KvConfig config) {
         requireFile("log store", config.dataDir().resolve("raft").resolve("log"));
         return StoppedHost.open(HostWiring.host(config));
     }
 
-    /** A restored node has no state file before its first start. Its logs are then still in term 1. */
+    /**
+     * Opens the key-value store. Its file may be missing only on a restored node that has never started, whose logs are
+     * still in term 1.
+     */
     private static KvStore openStore(KvConfig config, StoppedHost host) throws KvStoreException {
         if (host.plans().stream().anyMatch(plan -> plan.lastTerm() > 1)) {
             requireFile("state", config.stateDir());
@@ -229,7 +236,7 @@ final class OfflineCommands {
                     CommandFailure.USAGE,
                     file + " is a directory, not a backup; a node's directory goes into --data.dir");
         }
-        try (ProgressBar bar = action.progress("verify", Files.size(file));
+        try (ProgressBar bar = action.progressBar("verify", Files.size(file));
                 InputStream in = new ProgressBarWrappedInputStream(Files.newInputStream(file), bar);
                 BackupFile backup = new BackupFile(in)) {
             return backup.verify();

@@ -41,10 +41,15 @@ import picocli.CommandLine.Parameters;
             "    --members=r1=127.0.0.1:8001,r2=127.0.0.1:8011,r3=127.0.0.1:8021"
         })
 final class RestoreCommand extends Action {
-    /** More writes than the old cluster can have taken after the backup, so no revision is used twice. */
+    /**
+     * The number of revisions that a restore skips. It exceeds the writes that the old cluster can have accepted since
+     * the backup, so no revision is reused.
+     */
     private static final long REVISION_GAP = 1L << 40;
 
-    /** The size of the offset that a cluster's name adds. Revisions stay exact in JSON for 31 restores in a chain. */
+    /**
+     * The width of {@link #revisionOffset} in bits. Revisions stay exact as JSON numbers for 31 successive restores.
+     */
     private static final int OFFSET_BITS = 48;
 
     @Parameters(paramLabel = "FILE")
@@ -80,7 +85,7 @@ final class RestoreCommand extends Action {
             throw new CommandFailure(
                     CommandFailure.FAILED, "data.dir " + dataDir + " is not empty; restore into a new directory");
         }
-        config(1); // reports wrong settings before the long read
+        config(1); // reports invalid settings before the slow read of the backup
         BackupFile.Summary backup = OfflineCommands.verifyBackup(this, file);
         if (backup.deployment().equals(deployment)) {
             throw new CommandFailure(
@@ -118,13 +123,13 @@ final class RestoreCommand extends Action {
     private void importGroups(KvConfig config, BackupFile.Summary summary) throws IOException {
         long offset = revisionOffset();
         long index = summary.highestIndex() + REVISION_GAP + offset;
-        // With the offset in it, nodes that were restored to different indexes refuse each other.
+        // The fingerprint includes the offset, so nodes that were restored to different indexes reject each other.
         long fingerprint =
                 ((summary.keys() << Integer.SIZE) | HexFormat.fromHexDigitsToLong(summary.checksum())) ^ offset;
         try (StoppedHost host = StoppedHost.open(HostWiring.host(config));
                 InputStream in = Files.newInputStream(file);
                 BackupFile backup = new BackupFile(in);
-                ProgressBar bar = progress("restore", summary.groups())) {
+                ProgressBar bar = progressBar("restore", summary.groups())) {
             InitialData data = new InitialData(StateMachineKind.ON_DISK, index, fingerprint, out -> {
                 try {
                     backup.copyGroup(out, index);
@@ -144,13 +149,16 @@ final class RestoreCommand extends Action {
         }
     }
 
-    /** A hash of the cluster's name: all its nodes compute the same offset, and another restore of the backup does not. */
+    /**
+     * An offset for revisions, hashed from the cluster's name. All nodes of a cluster get the same offset, and a
+     * restore under another name gets a different one.
+     */
     private long revisionOffset() {
         UUID hash = UUID.nameUUIDFromBytes(deployment.getBytes(UTF_8));
         return hash.getMostSignificantBits() >>> (Long.SIZE - OFFSET_BITS);
     }
 
-    /** A mount point has lost+found, and still counts as empty. */
+    /** Lists the data directory without lost+found, so that a new mount point counts as empty. */
     private List<Path> entries() throws IOException {
         try (Stream<Path> entries = Files.list(dataDir)) {
             return entries.filter(entry -> !entry.endsWith("lost+found")).toList();

@@ -35,9 +35,9 @@ final class StatusCommand extends ClusterAction {
                     node.state(),
                     node.replicas(),
                     node.leaders(),
-                    report == null ? "-" : size(report.diskBytes()),
-                    report == null ? "-" : size(report.reclaimableBytes()),
-                    version(status, node));
+                    report == null ? "-" : formatSize(report.diskBytes()),
+                    report == null ? "-" : formatSize(report.reclaimableBytes()),
+                    versionOf(status, node));
         }
         StringBuilder text = new StringBuilder("Cluster " + status.deployment() + ": " + status.groups()
                 + " groups, each on " + (status.replicas() == 0 ? "every node" : status.replicas() + " nodes") + "; "
@@ -53,7 +53,7 @@ final class StatusCommand extends ClusterAction {
     }
 
     /** A node of release 0.3 reports no version, and also drops the versions from the reports that it passes on. */
-    static String version(ClusterStatus status, ClusterStatus.Node node) {
+    static String versionOf(ClusterStatus status, ClusterStatus.Node node) {
         NodeReport report = node.report();
         if (report == null) {
             return "-";

@@ -21,7 +21,7 @@ final class Table {
         return this;
     }
 
-    /** Escapes control characters, so that stored text cannot command the terminal. */
+    /** Escapes control characters, so that stored text cannot inject terminal escape sequences. */
     static String printable(String text) {
         StringBuilder safe = new StringBuilder();
         text.chars()

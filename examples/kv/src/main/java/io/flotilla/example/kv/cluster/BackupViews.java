@@ -32,7 +32,10 @@ public final class BackupViews {
     private final String self;
     private final Executor executor;
     private final Map<Long, Held> views = new ConcurrentHashMap<>();
-    /** Starts at random, so that an id from before a restart names no view. JSON numbers are exact up to 2^53. */
+    /**
+     * Generates view ids. The random start keeps an id from before a restart from matching a new view. JSON numbers are
+     * exact up to 2^53.
+     */
     private final AtomicLong ids = new AtomicLong(ThreadLocalRandom.current().nextLong(1L << 52));
 
     public BackupViews(NodeHost host, String self, Executor executor) {
@@ -42,12 +45,12 @@ public final class BackupViews {
         host.calls()
                 .register(
                         NodeCalls.OPEN_BACKUP,
-                        request -> hold(ByteBuffer.wrap(request).getLong()));
+                        request -> captureView(ByteBuffer.wrap(request).getLong()));
         host.calls()
                 .register(
                         NodeCalls.READ_BACKUP,
                         request -> CompletableFuture.supplyAsync(
-                                () -> page(
+                                () -> readPage(
                                         ByteBuffer.wrap(request).getLong(),
                                         Arrays.copyOfRange(request, Long.BYTES, request.length)),
                                 executor));
@@ -74,8 +77,11 @@ public final class BackupViews {
                         NodeCalls.TIMEOUT);
     }
 
-    /** The linearizable read only waits for the log; the view is taken afterwards, so that a timeout cannot leak it. */
-    private CompletableFuture<byte[]> hold(long group) {
+    /**
+     * Captures a view once a linearizable read shows that the replica has caught up. The read does not create the view
+     * itself, because a timeout would then leak the view.
+     */
+    private CompletableFuture<byte[]> captureView(long group) {
         return host.read(group, new KvQuery.Applied(), NodeCalls.TIMEOUT)
                 .thenApplyAsync(
                         applied -> {
@@ -91,7 +97,7 @@ public final class BackupViews {
                         executor);
     }
 
-    private byte[] page(long id, byte[] after) {
+    private byte[] readPage(long id, byte[] after) {
         Held held = views.get(id);
         if (held == null) {
             throw new FlotillaException.Unavailable(

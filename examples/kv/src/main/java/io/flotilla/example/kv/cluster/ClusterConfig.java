@@ -35,7 +35,10 @@ import java.util.stream.Collectors;
  * first update creates the metadata group, and from then on the library places the replicas. Thread safe.
  */
 public final class ClusterConfig {
-    /** Holds the initial member of the metadata group, in group 0. It is not UTF-8, so no client can name it. */
+    /**
+     * The key in group 0 that names the metadata group's initial member. The key is not valid UTF-8, so no client can
+     * access it.
+     */
     private static final byte[] METADATA_KEY = {(byte) 0xFF, 'm'};
 
     private static final int METADATA_VOTERS = 3;
@@ -71,7 +74,7 @@ public final class ClusterConfig {
         if (host.placement().cached() == null) {
             return CompletableFuture.supplyAsync(this::memberIds, executor)
                     .thenCompose(ids -> NodeCalls.reports(host, ids))
-                    .thenApply(this::implicit);
+                    .thenApply(this::implicitConfig);
         }
         return host.placement().read(NodeCalls.TIMEOUT).thenApply(Objects::requireNonNull);
     }
@@ -80,7 +83,7 @@ public final class ClusterConfig {
         return members.deployment().hosts().stream().map(Deployment.Host::id).toList();
     }
 
-    private PlacementConfig implicit(Map<String, CompletableFuture<NodeReport>> reports) {
+    private PlacementConfig implicitConfig(Map<String, CompletableFuture<NodeReport>> reports) {
         Map<String, PlacementConfig.Host> hosts = new TreeMap<>();
         reports.forEach((id, report) -> hosts.put(
                 id,

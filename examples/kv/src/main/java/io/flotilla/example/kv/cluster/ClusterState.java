@@ -200,21 +200,21 @@ record ClusterState(
                                         "error",
                                         text,
                                         "bring back a majority of their nodes; if those are lost, restore a backup or see: flotilla-kv repair --help")));
-        describe(groups, any(replica -> replica.state().equals("quarantined")), "have a quarantined replica")
+        describe(groups, anyReplica(replica -> replica.state().equals("quarantined")), "have a quarantined replica")
                 .ifPresent(text -> problems.add(new ClusterStatus.Problem(
                         "error", text, "fix the cause in that node's log, then send it POST /raft/resume?group=N")));
         describe(
                         groups,
-                        any(replica -> replica.state().equals("missing")
+                        anyReplica(replica -> replica.state().equals("missing")
                                 && replica.move().isEmpty()),
                         "have a replica that its node does not run")
                 .ifPresent(text -> problems.add(new ClusterStatus.Problem(
                         "warning", text, "flotilla-kv status --groups names the node; if this lasts, read its log")));
-        describe(groups, any(replica -> replica.state().equals("lost")), "have lost a replica with its disk")
+        describe(groups, anyReplica(replica -> replica.state().equals("lost")), "have lost a replica with its disk")
                 .ifPresent(text -> problems.add(new ClusterStatus.Problem("warning", text, rebuildRemedy())));
         describe(
                         groups,
-                        any(replica -> replica.move().isEmpty() && replica.lag() > LAGGING_ENTRIES),
+                        anyReplica(replica -> replica.move().isEmpty() && replica.lag() > LAGGING_ENTRIES),
                         "have a lagging replica")
                 .ifPresent(text -> problems.add(new ClusterStatus.Problem(
                         "warning", text, "check that node's disk and network; flotilla-kv status --groups names it")));
@@ -236,7 +236,7 @@ record ClusterState(
         return next + "; the node must run with --join";
     }
 
-    private static Predicate<ClusterStatus.Group> any(Predicate<ClusterStatus.Replica> condition) {
+    private static Predicate<ClusterStatus.Group> anyReplica(Predicate<ClusterStatus.Replica> condition) {
         return group -> group.replicas().stream().anyMatch(condition);
     }
 

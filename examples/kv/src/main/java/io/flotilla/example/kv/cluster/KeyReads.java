@@ -67,17 +67,17 @@ public final class KeyReads {
     private CompletableFuture<Object> read(long group, KvQuery query, Supplier<byte[]> encoded, boolean linearizable) {
         Duration timeout = config.clients().timeout();
         if (!isLocal(group)) {
-            return onLeader(group, encoded.get(), timeout);
+            return readOnLeader(group, encoded.get(), timeout);
         }
         long startNs = System.nanoTime();
         // The replica may be moved away during the read.
-        return local(group, query, linearizable)
+        return readLocally(group, query, linearizable)
                 .exceptionallyCompose(failure -> isLocal(group)
                         ? CompletableFuture.failedFuture(failure)
-                        : onLeader(group, encoded.get(), timeout.minusNanos(System.nanoTime() - startNs)));
+                        : readOnLeader(group, encoded.get(), timeout.minusNanos(System.nanoTime() - startNs)));
     }
 
-    private CompletableFuture<Object> local(long group, KvQuery query, boolean linearizable) {
+    private CompletableFuture<Object> readLocally(long group, KvQuery query, boolean linearizable) {
         try {
             if (linearizable) {
                 return host.read(group, query, config.clients().timeout()).thenApply(Objects::requireNonNull);
@@ -91,7 +91,7 @@ public final class KeyReads {
         }
     }
 
-    private CompletableFuture<Object> onLeader(long group, byte[] query, Duration timeout) {
+    private CompletableFuture<Object> readOnLeader(long group, byte[] query, Duration timeout) {
         if (!requireNonNull(host.placement().cached()).hosts().containsKey(config.hostId())) {
             return CompletableFuture.failedFuture(new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED, "this node is not a member of the cluster; use another node", null));

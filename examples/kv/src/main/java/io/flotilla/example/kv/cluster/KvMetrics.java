@@ -72,7 +72,7 @@ public final class KvMetrics implements AutoCloseable {
         return registry.scrape();
     }
 
-    /** See {@link NodeReport#counters}. */
+    /** See {@link io.flotilla.example.kv.api.NodeReport#counters}. */
     Map<String, Double> counters() {
         Map<String, Double> counters = new TreeMap<>();
         Map.of("writes", "proposal", "reads", "read")

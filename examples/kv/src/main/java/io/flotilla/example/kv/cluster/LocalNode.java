@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 
 /** Describes this node to the others and to Prometheus, and drains it on request. Thread safe. */
 public final class LocalNode {
-    /** The write-ahead log, which compaction keeps. */
+    /** The size of the log store's write-ahead log, which compaction does not free. */
     private static final long FIXED_LOG_BYTES = 8 << 20;
 
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
@@ -109,7 +109,10 @@ public final class LocalNode {
                 metrics.counters());
     }
 
-    /** Snapshot files stay after a restore or a move. A file that is deleted meanwhile counts as empty. */
+    /**
+     * The total size of the snapshot files, which remain after a restore or a move. A file deleted during the count is
+     * skipped.
+     */
     private long snapshotBytes() {
         File[] files =
                 config.dataDir().resolve("raft").resolve("snapshots").toFile().listFiles();

@@ -18,7 +18,10 @@ public final class MoveProgress {
         return config.balancing().maxMoves() == 0;
     }
 
-    /** Returns why the first blocked one of these groups cannot change its members, and what to do; empty if none is blocked. */
+    /**
+     * Finds the first group whose membership change is blocked, and returns the cause and remedy; empty if none is
+     * blocked.
+     */
     public static String obstacle(List<ClusterView.Group> groups) {
         return groups.stream()
                 .map(group -> obstacle(group))
@@ -34,7 +37,9 @@ public final class MoveProgress {
                 .toList());
     }
 
-    /** As {@link #obstacle(List)}; otherwise, whether the configuration keeps the moves of these groups from starting. */
+    /**
+     * Like {@link #obstacle(List)}, but if no group is blocked, also reports when the configuration has paused moves.
+     */
     public static String obstacle(PlacementConfig config, List<ClusterView.Group> groups) {
         String obstacle = obstacle(groups);
         return obstacle.isEmpty() && isPaused(config) ? PAUSED : obstacle;
@@ -62,7 +67,7 @@ public final class MoveProgress {
     }
 
     /** Describes the moves away from a node that is leaving. */
-    static String ofLeaving(PlacementConfig config, ClusterView view, String node) {
+    static String describeLeaving(PlacementConfig config, ClusterView view, String node) {
         List<ClusterView.Group> held =
                 groupsWith(view, replica -> replica.hostId().equals(node));
         if (held.isEmpty()) {
@@ -82,7 +87,7 @@ public final class MoveProgress {
     }
 
     /** Describes the moves to a node that is joining; empty if none is in progress or planned. */
-    static String ofJoining(PlacementConfig config, ClusterView view, String node) {
+    static String describeJoining(PlacementConfig config, ClusterView view, String node) {
         List<ClusterView.Group> changing =
                 groupsWith(view, replica -> replica.hostId().equals(node) && (replica.isMoving() || replica.lost()));
         if (changing.isEmpty() && !isPlanned(config, view, node)) {

@@ -21,7 +21,7 @@ final class NodeCalls {
     static final String BOOTSTRAP = "kv.bootstrap";
     /** Makes the node read the configuration. */
     static final String REFRESH = "kv.refresh";
-    /** Request: one byte, 1 to undo. Response: the groups that it still leads, as JSON. */
+    /** Request: one byte, 1 to undo. Response: the groups that the node still leads, as JSON. */
     static final String DRAIN = "kv.drain";
     /** Request: the group. Response: a view as JSON. */
     static final String OPEN_BACKUP = "kv.backup.open";
@@ -29,10 +29,13 @@ final class NodeCalls {
     static final String READ_BACKUP = "kv.backup.read";
 
     static final Duration TIMEOUT = Duration.ofSeconds(5);
-    /** For status requests, which report a slow node as down. */
+    /** The timeout of status requests. A slower node is reported as down. */
     static final Duration POLL_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Long enough to learn that a node runs release 0.2 or earlier. */
+    /**
+     * The timeout for nodes that already appear down. It is long enough to learn that a node runs release 0.2 or
+     * earlier.
+     */
     private static final Duration DOWN_TIMEOUT = Duration.ofMillis(300);
 
     private NodeCalls() {}

@@ -37,7 +37,7 @@ public final class PlacedMembers {
         this.executor = executor;
     }
 
-    /** Lists the nodes of the configuration that this node knows. */
+    /** Lists the nodes in this node's cached configuration. */
     public Deployment deployment(PlacementConfig known) {
         HostInfo info = host.info();
         Map<String, String> addresses = book.addresses();
@@ -55,9 +55,9 @@ public final class PlacedMembers {
                         .toList());
     }
 
-    /** Adds a node. It is done when the node is up and has received its replicas. */
+    /** Adds a node. The change is done when the node is up and has received its replicas. */
     public CompletableFuture<MemberChange> join(String address, @Nullable String hostId, String zone) {
-        return retried(ATTEMPTS, current -> {
+        return retryOnStaleVersion(ATTEMPTS, current -> {
             String id = hostId != null ? hostId : book.hostAt(address);
             String other = book.hostAt(address);
             HostInfo info = host.info();
@@ -81,30 +81,32 @@ public final class PlacedMembers {
             return storeIfChanged(current, next)
                     .thenCompose(stored -> host.placement()
                             .observe(NodeCalls.POLL_TIMEOUT)
-                            .thenApplyAsync(view -> joined(stored, view, id), executor)
-                            // The host is stored, so a failed poll must not report the join as not applied.
-                            .exceptionally(failure -> MemberChange.inProgress("waits for " + id, unknown(failure))));
+                            .thenApplyAsync(view -> joinResult(stored, view, id), executor)
+                            // The configuration already includes the host, so a failed poll must not report the join as
+                            // not applied.
+                            .exceptionally(failure ->
+                                    MemberChange.inProgress("waits for " + id, unknownProgressMessage(failure))));
         });
     }
 
-    private static String unknown(Throwable failure) {
+    private static String unknownProgressMessage(Throwable failure) {
         return "its progress is unknown: " + Failure.unwrap(failure).getMessage();
     }
 
-    private static MemberChange joined(PlacementConfig config, ClusterView view, String id) {
+    private static MemberChange joinResult(PlacementConfig config, ClusterView view, String id) {
         if (!view.hosts().getOrDefault(id, ClusterView.Host.down(Duration.ZERO)).up()) {
             return MemberChange.inProgress("waits for " + id, "it is not connected yet");
         }
         if (!view.hosts().getOrDefault(id, ClusterView.Host.UP).acceptsReplicas()) {
             return MemberChange.inProgress("waits for " + id, "its disk is full or stalled");
         }
-        String progress = MoveProgress.ofJoining(config, view, id);
+        String progress = MoveProgress.describeJoining(config, view, id);
         return progress.isEmpty() ? MemberChange.done() : MemberChange.inProgress("waits for " + id, progress);
     }
 
-    /** Removes a node. It is done when the node has no replica left. */
+    /** Removes a node. The change is done when the node has no replica left. */
     public CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId) {
-        return retried(ATTEMPTS, current -> {
+        return retryOnStaleVersion(ATTEMPTS, current -> {
             String id = hostId != null || address == null ? hostId : book.hostAt(address);
             PlacementConfig.Host known = id == null ? null : current.hosts().get(id);
             if (id == null || known == null) {
@@ -125,16 +127,16 @@ public final class PlacedMembers {
             return storeIfChanged(current, next)
                     .thenCompose(stored -> host.placement()
                             .observe(NodeCalls.POLL_TIMEOUT)
-                            .thenApplyAsync(view -> MoveProgress.ofLeaving(stored, view, id), executor)
+                            .thenApplyAsync(view -> MoveProgress.describeLeaving(stored, view, id), executor)
                             // The removal is stored, so a failed poll must not report it as not applied.
-                            .exceptionally(PlacedMembers::unknown))
+                            .exceptionally(PlacedMembers::unknownProgressMessage))
                     .thenApply(progress -> MemberChange.inProgress(id + " is leaving", progress));
         });
     }
 
     /** Cancels the removal of all nodes that are leaving. */
     public CompletableFuture<MemberChange> cancel() {
-        return retried(ATTEMPTS, current -> {
+        return retryOnStaleVersion(ATTEMPTS, current -> {
             Map<String, PlacementConfig.Host> hosts = new TreeMap<>(current.hosts());
             hosts.replaceAll((id, each) -> each.withLeaving(false));
             return storeIfChanged(current, current.withHosts(hosts)).thenApply(stored -> MemberChange.done());
@@ -145,14 +147,14 @@ public final class PlacedMembers {
         return next.equals(current) ? CompletableFuture.completedFuture(current) : config.store(next);
     }
 
-    /** Several nodes often join at once, so a stale version is retried. */
-    private CompletableFuture<MemberChange> retried(
+    /** Retries an update if the configuration version was stale, which is common when several nodes join at once. */
+    private CompletableFuture<MemberChange> retryOnStaleVersion(
             int attempts, Function<PlacementConfig, CompletableFuture<MemberChange>> change) {
         return config.read()
                 .thenComposeAsync(change, executor)
                 .exceptionallyCompose(
                         failure -> attempts > 1 && Failure.unwrap(failure) instanceof FlotillaException.ConfigChanged
-                                ? retried(attempts - 1, change)
+                                ? retryOnStaleVersion(attempts - 1, change)
                                 : CompletableFuture.failedFuture(failure));
     }
 

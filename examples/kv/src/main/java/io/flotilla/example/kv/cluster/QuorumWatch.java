@@ -18,7 +18,7 @@ final class QuorumWatch {
     static CompletableFuture<ConsistencyReport> run(
             Supplier<CompletableFuture<?>> confirm, Supplier<CompletableFuture<ConsistencyReport>> check) {
         return confirm.get().thenCompose(confirmed -> {
-            // Replicas that did not answer may only show that this node is cut off.
+            // If replicas did not answer, this node may be the one that is cut off, so confirm the quorum again.
             CompletableFuture<ConsistencyReport> result = check.get()
                     .thenCompose(report -> report.failures().isEmpty()
                             ? CompletableFuture.completedFuture(report)

@@ -48,10 +48,10 @@ public record KvConfig(
     /** The port number that disables a server. */
     public static final int NO_PORT = -1;
 
-    /** The cluster name is not set, and is fetched from the {@code --join} target. */
+    /** A placeholder for a cluster name that is not set, and must be fetched from the {@code --join} target. */
     public static final String ANY_DEPLOYMENT = "";
 
-    /** The number of groups is not set, and is fetched from the {@code --join} target. */
+    /** A placeholder for a group count that is not set, and must be fetched from the {@code --join} target. */
     public static final int ANY_GROUPS = 0;
 
     /** PEM files: the CA certificate, and this host's certificate and key. */

@@ -99,7 +99,7 @@ public final class KvConfigReader {
     private final Settings settings;
     private final @Nullable Path dataDir;
     private boolean hasJoined;
-    /** Whether the members come from the record. The host may then override its own address. */
+    /** Whether the members come from the {@link NodeRecord}. The host may then override its own address. */
     private boolean isRecorded;
 
     private KvConfigReader(List<String> arguments, Map<String, String> environment) {
@@ -109,7 +109,10 @@ public final class KvConfigReader {
         applyRecord();
     }
 
-    /** Fills in omitted settings from the last start. With {@code members} or seeds, only identity and security. */
+    /**
+     * Fills in omitted settings from the last start. If {@code members} or seeds are given, fills in only the identity
+     * and security settings.
+     */
     private void applyRecord() {
         if (dataDir == null) {
             return;
@@ -178,7 +181,7 @@ public final class KvConfigReader {
     }
 
     /** Reads the recorded settings of a stopped node, for a command that opens no port. */
-    public static KvConfig stopped(Path dataDir) throws KvConfigException {
+    public static KvConfig readForStoppedNode(Path dataDir) throws KvConfigException {
         if (!Files.isDirectory(dataDir.resolve("raft"))) {
             throw new KvConfigException(List.of("data.dir " + dataDir + " is not a node's data directory"));
         }
@@ -189,12 +192,12 @@ public final class KvConfigReader {
         if (!settings.isRead()) {
             throw new KvConfigException(problems);
         }
-        String hostId = name("host.id", settings.require("host.id"));
+        String hostId = checkedName("host.id", settings.require("host.id"));
         String deployment = settings.get("deployment");
         boolean isInitialMember = settings.get("members") != null;
         ClusterSettings cluster = ClusterSettings.read(settings, problems);
         HostPort join = join(cluster);
-        SortedMap<String, HostPort> members = members(hosts());
+        SortedMap<String, HostPort> members = parseMembers(hosts());
         HostPort address = isInitialMember ? address(hostId, members) : ownAddress(hostId, members);
         String apart = settings.get("host.listen");
         HostPort listen = apart == null ? address : address("host.listen", apart);
@@ -202,7 +205,7 @@ public final class KvConfigReader {
         int httpPort = settings.number("http.port", 0, MAX_PORT, listen == null ? 0 : listen.port() + 1);
         int thriftPort = settings.number("thrift.port", 0, MAX_PORT, KvConfig.NO_PORT);
         checkPorts(listen, listening, httpPort, thriftPort);
-        ClientSettings clients = clients();
+        ClientSettings clients = readClientSettings();
         KvConfig.Tls tls = tls();
         boolean insecure = settings.flag("insecure");
         checkPlaintext(members, listen, tls != null, insecure);
@@ -211,7 +214,7 @@ public final class KvConfigReader {
         int bodyBytes = settings.number("http.max.body.bytes", 1, MAX_BODY_BYTES, 3 * 1024 * 1024 + 4 * 1024);
         settings.require("data.dir");
         String unnamed = join == null ? "flotilla-kv" : KvConfig.ANY_DEPLOYMENT;
-        String deploymentName = deployment == null ? unnamed : name("deployment", deployment);
+        String deploymentName = deployment == null ? unnamed : checkedName("deployment", deployment);
         if (!problems.isEmpty() || address == null || listen == null || dataDir == null) {
             throw new KvConfigException(problems);
         }
@@ -258,7 +261,7 @@ public final class KvConfigReader {
         return cluster.seeds().isEmpty() ? null : cluster.seeds().get(0);
     }
 
-    private ClientSettings clients() {
+    private ClientSettings readClientSettings() {
         boolean https = settings.flag("http.tls");
         if (https && settings.get("tls.cert") == null) {
             problems.add("http.tls needs tls.ca, tls.cert and tls.key; give them, or turn HTTPS off with"
@@ -321,7 +324,7 @@ public final class KvConfigReader {
         return address;
     }
 
-    private SortedMap<String, HostPort> members(String text) {
+    private SortedMap<String, HostPort> parseMembers(String text) {
         TreeMap<String, HostPort> members = new TreeMap<>();
         Map<HostPort, String> owners = new LinkedHashMap<>();
         for (String member : text.isEmpty() ? new String[0] : text.split(",", -1)) {
@@ -330,14 +333,15 @@ public final class KvConfigReader {
                 problems.add("members has the invalid entry \"" + member.strip() + "\"; each member is name=host:port");
                 continue;
             }
-            String id = name("a name in members", member.substring(0, equals).strip());
+            String id =
+                    checkedName("a name in members", member.substring(0, equals).strip());
             HostPort at = address("members", member.substring(equals + 1).strip());
             if (members.containsKey(id)) {
                 problems.add("members names the host " + id + " twice");
             } else if (at != null) {
                 members.put(id, at);
                 String other = owners.putIfAbsent(at, id);
-                if (other != null && !isRecorded) { // a node may have moved to a former address of another
+                if (other != null && !isRecorded) { // a node may have taken over another node's former address
                     problems.add("members gives the address " + at + " to both " + other + " and " + id);
                 }
                 if (at.isWildcard()) {
@@ -434,7 +438,7 @@ public final class KvConfigReader {
         }
     }
 
-    private String name(String what, String value) {
+    private String checkedName(String what, String value) {
         if (!value.isEmpty() && !value.matches(NAME)) {
             problems.add(what + " must be 1 to 255 characters of A-Z a-z 0-9 . _ -, not \"" + value + "\"");
         }

@@ -27,10 +27,10 @@ import org.slf4j.LoggerFactory;
  * files are not stored, because files move and keys are rotated.
  */
 public final class NodeRecord {
-    /** The other hosts. A host that joined records this instead of {@code members}. */
+    /** The key that lists the other hosts. A host that joined records it instead of {@code members}. */
     static final String OTHERS = "others";
 
-    /** Recorded if the node used TLS. It is not a setting. */
+    /** The key that records that the node used TLS. Users cannot set it. */
     static final String USED_TLS = "tls";
 
     /** The entries that stay in effect until a start turns them off explicitly. */

@@ -38,10 +38,10 @@ public final class Settings {
             String argument = arguments.get(i);
             if (!argument.startsWith("--")) {
                 if (i > 0 && arguments.get(i - 1).matches("--[^=]*token")) {
-                    // The argument is a secret, which an error about a file would quote.
+                    // The argument is a secret. Do not treat it as a file name, which an error would print.
                     problems.add("flag " + arguments.get(i - 1) + " needs an equals sign before its value");
                 } else if (i > 0 && isUnknownSwitch(arguments.get(i - 1))) {
-                    // The flag is reported below. It may be a misspelled --token, so its value is not quoted.
+                    // The unknown flag is reported below. Omit its value from the error: it may be a token.
                     isRead = false;
                 } else if (fileSeen) {
                     problems.add(
@@ -65,14 +65,17 @@ public final class Settings {
         }
     }
 
-    /** As the other constructor. Variables such as FLOTILLA_HOST_ID override the file, and flags override them. */
+    /**
+     * Reads the arguments and the environment. Variables such as FLOTILLA_HOST_ID override the file, and flags override
+     * both.
+     */
     Settings(List<String> arguments, Map<String, String> environment, Set<String> known, List<String> problems) {
         this(arguments, known, problems);
-        // Other FLOTILLA_ variables are ignored: Kubernetes sets some for a service of that name.
+        // Other FLOTILLA_ variables are ignored: Kubernetes sets some for a service named flotilla.
         for (String name : known) {
             String value =
                     environment.get("FLOTILLA_" + name.toUpperCase(Locale.ROOT).replace('.', '_'));
-            // An unset variable of a template is empty. That must not turn access control off.
+            // Deployment templates turn unset variables into empty ones, which must not turn access control off.
             if (value != null && !flags.contains(name) && !(value.isBlank() && NodeRecord.SECURITY.contains(name))) {
                 values.put(name, unquote(value));
             }

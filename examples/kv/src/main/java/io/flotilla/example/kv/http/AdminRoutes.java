@@ -72,7 +72,8 @@ final class AdminRoutes {
                         "/raft/backup",
                         Role.ADMIN,
                         request -> service.admin()
-                                .openBackup(request.parameters().only("group").number("group"))
+                                .openBackup(
+                                        request.parameters().allowOnly("group").number("group"))
                                 .thenApply(Response::ok)),
                 new Route(
                         "GET",
@@ -85,7 +86,7 @@ final class AdminRoutes {
     }
 
     private CompletableFuture<Response> configure(Request request) throws BadRequestException {
-        boolean dryRun = request.queryParameters().only("dryRun").isTrue("dryRun");
+        boolean dryRun = request.queryParameters().allowOnly("dryRun").isTrue("dryRun");
         JsonElement document = StrictJson.parse(request.body());
         return service.admin()
                 .config()
@@ -125,7 +126,7 @@ final class AdminRoutes {
     record PlannedMove(long group, String reason, List<String> from, List<String> to) {}
 
     private CompletableFuture<Response> drain(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().only("host", "undo");
+        Parameters parameters = request.parameters().allowOnly("host", "undo");
         return service.admin()
                 .drain(parameters.text("host"), parameters.isTrue("undo"))
                 .thenApply(led -> led.isEmpty()
@@ -136,7 +137,7 @@ final class AdminRoutes {
     }
 
     private CompletableFuture<Response> transfer(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().only("group", "host");
+        Parameters parameters = request.parameters().allowOnly("group", "host");
         return service.admin()
                 .transfer(parameters.number("group"), parameters.text("host"))
                 .thenApply(nothing -> Response.DONE);
@@ -144,7 +145,7 @@ final class AdminRoutes {
 
     private CompletableFuture<Response> check(Request request) throws BadRequestException {
         return service.admin()
-                .check(request.parameters().only("group").number("group"))
+                .check(request.parameters().allowOnly("group").number("group"))
                 .thenApply(report -> Response.ok(new Check(
                         report.groupId(),
                         report.index(),
@@ -164,7 +165,7 @@ final class AdminRoutes {
             Map<String, String> failures) {}
 
     private CompletableFuture<Response> readBackup(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().only("host", "id", "after");
+        Parameters parameters = request.parameters().allowOnly("host", "id", "after");
         return service.admin()
                 .readBackup(parameters.text("host"), parameters.number("id"), parameters.orEmpty("after"))
                 .thenApply(Response::raw);

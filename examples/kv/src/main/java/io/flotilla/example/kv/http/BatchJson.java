@@ -39,7 +39,7 @@ final class BatchJson {
                 throw StrictJson.invalid("ops[" + parsed.size() + "]: " + e.getMessage());
             }
         }
-        return RequestLimits.batch(parsed);
+        return RequestLimits.checkedBatch(parsed);
     }
 
     private static KvBatch.Op parse(JsonElement json) {
@@ -73,7 +73,9 @@ final class BatchJson {
         return bytes;
     }
 
-    /** 200 if all operations succeeded, their error if none had any effect, and otherwise 207. */
+    /**
+     * Responds with 200 if all operations succeeded, with their error if none had any effect, and otherwise with 207.
+     */
     static Response toResponse(List<KvBatch.Op> ops, List<OpResult> results) {
         List<Failure> failures =
                 results.stream().map(OpResult::failure).filter(Objects::nonNull).toList();

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Serves the web console. Its files hold no data, so they need no role. */
+/** Serves the web console. Its files hold no data, so any client may fetch them. */
 final class ConsoleFiles {
     private static final String OWN = "/io/flotilla/example/kv/ui/";
     private static final String CHARTS = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
@@ -26,7 +26,7 @@ final class ConsoleFiles {
     static List<Route> routes() {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.immediate(
-                "/ui", Role.NONE, () -> Response.json(308, "/ui/").with("location", "/ui/")));
+                "/ui", Role.NONE, () -> Response.json(308, "/ui/").withHeader("location", "/ui/")));
         routes.add(file("/ui/", OWN + "index.html"));
         List.of("console.css", "console.js", "dom.js", "charts.js", "groups.js", "keys.js")
                 .forEach(name -> routes.add(file("/ui/" + name, OWN + name)));
@@ -42,9 +42,9 @@ final class ConsoleFiles {
         String type = TYPES.get(resource.substring(resource.lastIndexOf('.') + 1));
         try (InputStream in = requireNonNull(ConsoleFiles.class.getResourceAsStream(resource), resource)) {
             return Response.content(type + "; charset=utf-8", in.readAllBytes())
-                    .with("content-security-policy", POLICY)
-                    .with("x-content-type-options", "nosniff")
-                    .with("cache-control", "no-cache");
+                    .withHeader("content-security-policy", POLICY)
+                    .withHeader("x-content-type-options", "nosniff")
+                    .withHeader("cache-control", "no-cache");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -12,7 +12,7 @@ final class Failures {
     static Response ofRead(Throwable failure) {
         if (failure instanceof BadRequestException bad) {
             return Response.error(bad.status(), String.valueOf(bad.getMessage()), Outcome.NOT_APPLIED)
-                    .allowing(bad.allowedMethods());
+                    .withAllowHeader(bad.allowedMethods());
         }
         return toResponse(Failure.ofRead(failure));
     }

@@ -41,10 +41,10 @@ final class FormReader {
         if (at == form.length) {
             return false;
         }
-        name = text(part('='));
+        name = text(decodeUntil('='));
         if (at < form.length && form[at] == '=') {
             at++;
-            value = part('&');
+            value = decodeUntil('&');
         } else {
             value = NOTHING;
         }
@@ -62,9 +62,9 @@ final class FormReader {
     }
 
     /** Decodes up to {@code end}, an ampersand or the end of the form, and stops there. */
-    private byte[] part(char end) throws BadRequestException {
+    private byte[] decodeUntil(char end) throws BadRequestException {
         int start = at;
-        at = plainEnd(start, end);
+        at = unescapedRunEnd(start, end);
         if (at == form.length || form[at] == end || form[at] == '&') {
             return Arrays.copyOfRange(form, start, at);
         }
@@ -74,7 +74,7 @@ final class FormReader {
         while (at < form.length && form[at] != end && form[at] != '&') {
             byte b = form[at++];
             if (b == '%') {
-                b = encoded();
+                b = decodeEscape();
             } else if (b == '+') {
                 b = ' ';
             }
@@ -83,7 +83,7 @@ final class FormReader {
         return Arrays.copyOf(out, length);
     }
 
-    private byte encoded() throws BadRequestException {
+    private byte decodeEscape() throws BadRequestException {
         if (at + 2 > form.length || form[at] == '&' || form[at + 1] == '&') {
             throw new BadRequestException("a percent sign is followed by fewer than two hexadecimal digits");
         }
@@ -105,12 +105,15 @@ final class FormReader {
     }
 
     /** Returns the position of the next {@code end}, ampersand, percent sign or plus; or the length of the form. */
-    private int plainEnd(int from, char end) {
+    private int unescapedRunEnd(int from, char end) {
         int i = from;
         long ends = ONES * end;
         while (i + Long.BYTES <= form.length) {
             long word = words.getLong(i, ByteOrder.nativeOrder());
-            if ((zeros(word ^ ends) | zeros(word ^ ONES * '&') | zeros(word ^ ONES * '%') | zeros(word ^ ONES * '+'))
+            if ((zeroByteMask(word ^ ends)
+                            | zeroByteMask(word ^ ONES * '&')
+                            | zeroByteMask(word ^ ONES * '%')
+                            | zeroByteMask(word ^ ONES * '+'))
                     != 0) {
                 break;
             }
@@ -123,7 +126,7 @@ final class FormReader {
     }
 
     /** Returns nonzero exactly if {@code word} has a zero byte. */
-    private static long zeros(long word) {
+    private static long zeroByteMask(long word) {
         return (word - ONES) & ~word & HIGH_BITS;
     }
 

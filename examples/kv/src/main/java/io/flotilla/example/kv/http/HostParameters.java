@@ -22,7 +22,7 @@ record HostParameters(@Nullable String address, @Nullable String id, long store)
         }
         try {
             return new HostParameters(
-                    address == null ? null : reachable(address),
+                    address == null ? null : checkedAddress(address),
                     id,
                     store == null ? 0 : Long.parseUnsignedLong(store, 16));
         } catch (NumberFormatException e) {
@@ -39,7 +39,7 @@ record HostParameters(@Nullable String address, @Nullable String id, long store)
         return address;
     }
 
-    private static String reachable(String text) {
+    private static String checkedAddress(String text) {
         HostPort address = HostPort.parse(text);
         if (address.isWildcard()) {
             throw new IllegalArgumentException("peers cannot connect to the wildcard address " + text);

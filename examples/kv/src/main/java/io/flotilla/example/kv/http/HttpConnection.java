@@ -94,7 +94,8 @@ final class HttpConnection extends ClientConnection {
                 gathered = ctx.alloc().buffer(bytes.readableBytes(), limits.bodyBytes());
                 body = gathered;
             }
-            gathered.writeBytes(bytes); // copied, or a body of one-byte chunks would retain a buffer per byte
+            // Copy the bytes. Otherwise a body of one-byte chunks would retain a buffer per byte.
+            gathered.writeBytes(bytes);
         }
         if (content instanceof LastHttpContent) {
             serve(ctx, takeBody());

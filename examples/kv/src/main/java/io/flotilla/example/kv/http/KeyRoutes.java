@@ -32,15 +32,15 @@ final class KeyRoutes {
     }
 
     private CompletableFuture<Response> get(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().only("key", "sync", "raw");
+        Parameters parameters = request.parameters().allowOnly("key", "sync", "raw");
         byte[] key = keyOf(parameters);
         boolean raw = parameters.isTrue("raw");
         return service.get(key, parameters.isTrue("sync"))
-                .thenApply(value -> value(value, raw).withRevision(value.revision()));
+                .thenApply(value -> valueResponse(value, raw).withRevision(value.revision()));
     }
 
     private CompletableFuture<Response> put(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().only("key", "val", "ifRevision");
+        Parameters parameters = request.parameters().allowOnly("key", "val", "ifRevision");
         byte[] key = keyOf(parameters);
         byte[] value = parameters.require("val");
         if (value.length > KvCommand.MAX_VALUE_BYTES) {
@@ -50,25 +50,26 @@ final class KeyRoutes {
                             + " are allowed");
         }
         return parameters.get("ifRevision") != null
-                ? swap(key, value, parameters.number("ifRevision"))
+                ? compareAndSet(key, value, parameters.number("ifRevision"))
                 : service.put(key, value).thenApply(Response.DONE::withRevision);
     }
 
     private CompletableFuture<Response> delete(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().only("key", "ifRevision");
+        Parameters parameters = request.parameters().allowOnly("key", "ifRevision");
         byte[] key = keyOf(parameters);
         return parameters.get("ifRevision") != null
-                ? swap(key, null, parameters.number("ifRevision"))
+                ? compareAndSet(key, null, parameters.number("ifRevision"))
                 : service.delete(key).thenApply(Response.DONE::withRevision);
     }
 
-    private CompletableFuture<Response> swap(byte[] key, byte @Nullable [] value, long ifRevision) {
+    private CompletableFuture<Response> compareAndSet(byte[] key, byte @Nullable [] value, long ifRevision) {
         return service.compareAndSet(key, value, ifRevision)
                 .thenApply(swap -> (swap.applied()
                                 ? Response.DONE
                                 : Response.json(
                                         412,
-                                        new Mismatch(412, swap.mismatch(ifRevision), "not_applied", swap.revision())))
+                                        new Mismatch(
+                                                412, swap.mismatchMessage(ifRevision), "not_applied", swap.revision())))
                         .withRevision(swap.revision()));
     }
 
@@ -85,10 +86,10 @@ final class KeyRoutes {
     }
 
     private CompletableFuture<Response> scan(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().only("prefix", "after", "limit", "sync");
+        Parameters parameters = request.parameters().allowOnly("prefix", "after", "limit", "sync");
         long limit = parameters.orEmpty("limit").length == 0 ? RequestLimits.DEFAULT_PAGE : parameters.number("limit");
         return service.scan(
-                        RequestLimits.scan(parameters.orEmpty("prefix"), parameters.orEmpty("after"), limit),
+                        RequestLimits.checkedScan(parameters.orEmpty("prefix"), parameters.orEmpty("after"), limit),
                         parameters.isTrue("sync"))
                 .thenApply(page -> {
                     Map<String, @Nullable Object> result = new LinkedHashMap<>();
@@ -106,7 +107,7 @@ final class KeyRoutes {
                 });
     }
 
-    private static Response value(KvValue found, boolean raw) {
+    private static Response valueResponse(KvValue found, boolean raw) {
         byte[] bytes = found.value();
         if (raw) {
             return bytes == null ? Response.ABSENT : Response.raw(bytes);

@@ -38,7 +38,7 @@ final class NodeRoutes {
     }
 
     private CompletableFuture<Response> join(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().only("addr", "host", "store", "zone");
+        Parameters parameters = request.parameters().allowOnly("addr", "host", "store", "zone");
         HostParameters host = HostParameters.of(parameters);
         return service.join(
                         host.requiredAddress(), host.id(), host.store(), new String(parameters.orEmpty("zone"), UTF_8))
@@ -46,7 +46,7 @@ final class NodeRoutes {
     }
 
     private CompletableFuture<Response> remove(Request request) throws BadRequestException {
-        HostParameters host = HostParameters.of(request.parameters().only("addr", "host", "store"));
+        HostParameters host = HostParameters.of(request.parameters().allowOnly("addr", "host", "store"));
         if ((host.address() == null) == (host.id() == null)) {
             throw new BadRequestException("give exactly one of the parameters \"addr\" and \"host\"");
         }
@@ -61,7 +61,7 @@ final class NodeRoutes {
     }
 
     private CompletableFuture<Response> resume(Request request) throws BadRequestException {
-        String group = request.parameters().only("group").text("group");
+        String group = request.parameters().allowOnly("group").text("group");
         try {
             return service.resume(Long.parseLong(group)).thenApply(nothing -> Response.DONE);
         } catch (NumberFormatException e) {

@@ -35,10 +35,10 @@ final class Parameters {
     }
 
     /**
-     * Refuses unknown parameters. Ignoring a misspelled name, or the rest of an unencoded value, would change the
-     * meaning of the request.
+     * Refuses unknown parameters. Ignoring a misspelled name, or the text after an unescaped ampersand in a value,
+     * would change the meaning of the request.
      */
-    Parameters only(String... known) throws BadRequestException {
+    Parameters allowOnly(String... known) throws BadRequestException {
         List<String> names = List.of(known);
         for (String name : values.keySet()) {
             if (!names.contains(name)) {

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param contentType in lower case and without parameters; empty if there is none
  * @param auditDetails further fields of the audit line, which a handler may add from any thread
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 record Request(
         String method,
         String path,

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param retryAfterSeconds the Retry-After header; 0 to omit it
  * @param headers further headers, each preceded by CRLF
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 record Response(int status, String contentType, byte[] body, int retryAfterSeconds, String headers) {
     static final String JSON = "application/json; charset=utf-8";
     private static final String BYTES = "application/octet-stream";
@@ -53,7 +53,7 @@ record Response(int status, String contentType, byte[] body, int retryAfterSecon
 
     /** Success, with a binary body. */
     static Response raw(byte[] bytes) {
-        return content(BYTES, bytes).with("x-content-type-options", "nosniff");
+        return content(BYTES, bytes).withHeader("x-content-type-options", "nosniff");
     }
 
     /** An error; {@code outcome} says whether the request may have had an effect. */
@@ -67,17 +67,17 @@ record Response(int status, String contentType, byte[] body, int retryAfterSecon
     }
 
     /** Adds an Allow header, unless {@code methods} is empty. */
-    Response allowing(String methods) {
-        return methods.isEmpty() ? this : with("allow", methods);
+    Response withAllowHeader(String methods) {
+        return methods.isEmpty() ? this : withHeader("allow", methods);
     }
 
     /** Adds a header. The value must not come from a client. */
-    Response with(String name, String value) {
+    Response withHeader(String name, String value) {
         return new Response(status, contentType, body, retryAfterSeconds, headers + "\r\n" + name + ": " + value);
     }
 
     Response withRevision(long revision) {
-        return with("flotilla-revision", Long.toString(revision));
+        return withHeader("flotilla-revision", Long.toString(revision));
     }
 
     /** Success, with a body that is not an envelope. */

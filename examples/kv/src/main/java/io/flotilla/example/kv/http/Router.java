@@ -58,7 +58,7 @@ final class Router {
         routes.forEach(route ->
                 byPath.computeIfAbsent(route.path(), path -> new ArrayList<>()).add(route));
         this.security = security;
-        this.fallback = fallback != null ? fallback : this::unknown;
+        this.fallback = fallback != null ? fallback : this::handleUnknownPath;
     }
 
     AccessControl access() {
@@ -73,7 +73,7 @@ final class Router {
                 checkHost(request);
                 return fallback.handle(request);
             }
-            Route route = choose(routes, request);
+            Route route = chooseRoute(routes, request);
             CompletableFuture<Response> response = run(route, request);
             return route.role() != Role.ADMIN
                     ? response
@@ -94,7 +94,7 @@ final class Router {
         } catch (BadRequestException | RuntimeException e) {
             Response refusal = Failures.ofRead(e); // the request had no effect
             return CompletableFuture.completedFuture(
-                    refusal.status() == 401 ? refusal.with("www-authenticate", "Bearer") : refusal);
+                    refusal.status() == 401 ? refusal.withHeader("www-authenticate", "Bearer") : refusal);
         }
     }
 
@@ -115,7 +115,7 @@ final class Router {
         }
     }
 
-    private static Route choose(List<Route> routes, Request request) throws BadRequestException {
+    private static Route chooseRoute(List<Route> routes, Request request) throws BadRequestException {
         String method = request.method().equals("HEAD") ? "GET" : request.method();
         for (Route route : routes) {
             if (route.method().equals(method)) {
@@ -130,7 +130,7 @@ final class Router {
                         .collect(Collectors.joining(", ")));
     }
 
-    private CompletableFuture<Response> unknown(Request request) throws BadRequestException {
+    private CompletableFuture<Response> handleUnknownPath(Request request) throws BadRequestException {
         throw new BadRequestException(
                 404,
                 "unknown path " + request.path() + "; valid paths: "
@@ -141,11 +141,11 @@ final class Router {
 
     /** Only known parameters are logged, as JSON: a client can neither leak a secret nor forge a line. */
     private void audit(Route route, Request request, Response response) {
-        if (request.sender().caller().role() == Role.NONE && !admitsAnonymousLine()) {
+        if (request.sender().caller().role() == Role.NONE && !mayAuditAnonymousRequest()) {
             return;
         }
         if (route.isRead() && response.status() == 200) {
-            return; // the pages of a backup whose start was logged
+            return; // only a backup's start is audited, not each page
         }
         Map<String, Object> shown = new TreeMap<>(request.auditDetails());
         try {
@@ -172,8 +172,8 @@ final class Router {
                 response.status());
     }
 
-    /** Anyone can send such requests, so they must not be able to fill the disk. */
-    private boolean admitsAnonymousLine() {
+    /** Rate-limits the audit lines for unauthenticated requests, which anyone could otherwise use to fill the disk. */
+    private boolean mayAuditAnonymousRequest() {
         long nowNs = System.nanoTime();
         long lastNs = anonymousNs.get();
         return nowNs - lastNs >= ANONYMOUS_INTERVAL_NS && anonymousNs.compareAndSet(lastNs, nowNs);

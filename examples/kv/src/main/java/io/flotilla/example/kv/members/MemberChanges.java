@@ -82,7 +82,7 @@ public final class MemberChanges {
      * @param store the incarnation of its log store, which its membership must record; 0 for any
      */
     public CompletableFuture<MemberChange> join(String address, @Nullable String hostId, long store) {
-        return withCurrent(entries -> join(membershipsOf(entries), address, hostId, store));
+        return withCurrentMemberships(entries -> join(membershipsOf(entries), address, hostId, store));
     }
 
     private CompletableFuture<MemberChange> join(
@@ -115,7 +115,7 @@ public final class MemberChanges {
         if (ownHostId.equals(idOf(address, hostId)) && isMemberOfNone()) {
             return completed(MemberChange.done());
         }
-        return withCurrent(entries -> remove(membershipsOf(entries), address, hostId));
+        return withCurrentMemberships(entries -> remove(membershipsOf(entries), address, hostId));
     }
 
     private CompletableFuture<MemberChange> remove(
@@ -151,13 +151,13 @@ public final class MemberChanges {
 
     /** Cancels the pending change of every group. Groups that have completed theirs are not reverted. */
     public CompletableFuture<MemberChange> cancel() {
-        return withCurrent(this::cancel);
+        return withCurrentMemberships(this::cancel);
     }
 
     private CompletableFuture<MemberChange> cancel(List<MembershipEntry> entries) {
         Map<Long, Membership> now = membershipsOf(entries);
         if (now.values().stream().anyMatch(Membership::isJoint)) {
-            return completed(MemberChange.conflict(pending(now.values())));
+            return completed(MemberChange.conflict(describePending(now.values())));
         }
         boolean uniform = now.values().stream()
                         .map(each -> voters(each).keySet())
@@ -193,7 +193,7 @@ public final class MemberChanges {
     }
 
     /** Reads the membership of every group linearizably, and passes the entries to {@code action} in group order. */
-    private CompletableFuture<MemberChange> withCurrent(
+    private CompletableFuture<MemberChange> withCurrentMemberships(
             Function<List<MembershipEntry>, CompletableFuture<MemberChange>> action) {
         Map<Long, Membership> local = memberships();
         List<CompletableFuture<MembershipEntry>> reads = local.keySet().stream()
@@ -206,7 +206,8 @@ public final class MemberChanges {
                                 throw new FlotillaException.Unavailable(
                                         Outcome.NOT_APPLIED,
                                         "cannot confirm the membership with a quorum ("
-                                                + Failure.ofRead(failure).message() + "); " + pending(local.values()),
+                                                + Failure.ofRead(failure).message() + "); "
+                                                + describePending(local.values()),
                                         failure);
                             }
                             return reads.stream().map(CompletableFuture::join).toList();
@@ -221,7 +222,7 @@ public final class MemberChanges {
         return byGroup;
     }
 
-    private String pending(Collection<Membership> memberships) {
+    private String describePending(Collection<Membership> memberships) {
         return PendingChanges.describe(memberships, this::isConnected);
     }
 
@@ -246,7 +247,7 @@ public final class MemberChanges {
                 .anyMatch(member ->
                         member.role() != member.target() && !member.hostId().equals(id));
         if (othersChange && !isMember(now, id)) {
-            return MemberChange.conflict("cannot add " + id + " now: " + pending(now));
+            return MemberChange.conflict("cannot add " + id + " now: " + describePending(now));
         }
         String other = book.hostAt(address);
         if (other != null && !other.equals(id) && isMember(now, other)) {
@@ -302,7 +303,7 @@ public final class MemberChanges {
         return done
                 ? MemberChange.done()
                 : MemberChange.inProgress(
-                        change.pendingResult, pending(localMemberships().values()));
+                        change.pendingResult, describePending(localMemberships().values()));
     }
 
     private Progress progressOf(long group, CompletableFuture<Membership> result, Change change) {

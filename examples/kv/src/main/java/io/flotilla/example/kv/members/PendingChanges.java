@@ -27,7 +27,7 @@ final class PendingChanges {
         String missing = unreachable.isEmpty() ? "" : "; unreachable hosts: " + unreachable;
         for (Membership membership : memberships) {
             if (membership.isJoint()) {
-                return joint(membership) + missing + (unreachable.isEmpty() ? "" : "; bring them back");
+                return describeJoint(membership) + missing + (unreachable.isEmpty() ? "" : "; bring them back");
             }
         }
         if (changes.isEmpty()) {
@@ -62,7 +62,7 @@ final class PendingChanges {
                 : "it cannot proceed until a majority of " + voters + " is connected; bring back those nodes";
     }
 
-    private static String joint(Membership membership) {
+    private static String describeJoint(Membership membership) {
         Set<String> old = new TreeSet<>();
         membership.members().forEach((replicaId, member) -> {
             if (membership.outgoing().contains(replicaId)) {

@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the seeds where disconnected peers are now, so that a cluster finds itself after all its addresses have changed. */
+/**
+ * Asks the seeds for the current addresses of disconnected peers, so that nodes reconnect even if all their addresses
+ * have changed.
+ */
 final class AddressRefresh implements Runnable {
     private static final long INTERVAL_NS = 2_000_000_000L;
 
@@ -64,7 +67,7 @@ final class AddressRefresh implements Runnable {
         try {
             return client.seed(seed);
         } catch (JoinException e) {
-            return null; // asked again in the next round
+            return null; // the next round asks this seed again
         }
     }
 }

@@ -20,7 +20,10 @@ public final class DnsCache {
 
     private DnsCache() {}
 
-    /** Sets both times to 1 s for the whole JVM, unless the operator has set them. Has no effect after the first lookup. */
+    /**
+     * Sets both cache lifetimes to 1 s for the whole JVM, unless the operator has set them. Has no effect after the
+     * first lookup.
+     */
     public static void shorten() {
         settings(Security::getProperty, System::getProperty).forEach(Security::setProperty);
     }

@@ -16,13 +16,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides when a node with a failed store exits, so that its supervisor restarts it. To avoid a restart loop, it first
- * records the exit in the data directory. It stays up while that write fails, and if it has recently exited for the same
- * purpose. One thread runs it; any thread may read the results.
+ * records the exit in the data directory. The node stays up if that write fails, or if it recently exited because of a
+ * failure. One thread runs this task; any thread may read the results.
  */
 final class FailureWatch implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(FailureWatch.class);
 
-    /** Holds the failure behind the last exit. Its modification time is the time of that exit. */
+    /** The file that records the cause of the last exit. Its modification time is the time of that exit. */
     static final String FILE = "last-failure";
 
     /** A failure this soon after an exit shows that the restart did not help. */
@@ -42,7 +42,7 @@ final class FailureWatch implements Runnable {
     }
 
     /** Completes with the failure when the node should exit. */
-    CompletableFuture<String> exit() {
+    CompletableFuture<String> exitSignal() {
         return exit;
     }
 

@@ -70,7 +70,7 @@ public final class GroupReplicas {
             }
         } catch (FlotillaException.InvalidRequest e) {
             if (initial && replicaId != 0) {
-                throw e; // the settings contradict the record
+                throw e; // the settings conflict with the replica's stored record
             }
             // The group has removed this host, and may have added it again meanwhile.
             LOG.debug("group {} is not started here: {}", group, e.getMessage());
@@ -78,9 +78,9 @@ public final class GroupReplicas {
     }
 
     /**
-     * Restarts a quarantined replica with a new state machine. Blocks while that opens.
+     * Restarts a quarantined replica with a new state machine. Blocks while the state machine opens.
      *
-     * @throws FlotillaException.InvalidRequest if it has not failed
+     * @throws FlotillaException.InvalidRequest if the replica has not failed
      */
     void resume(long group) {
         for (GroupInfo running : host.info().groups()) {

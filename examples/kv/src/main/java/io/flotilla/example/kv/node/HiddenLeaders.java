@@ -12,8 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Finds the nodes that lead a group and answer other nodes, but not this one. It asks them through the other nodes. That
- * separates a fault of this node's network, which another node can avoid, from a node that is down for all. Thread safe.
+ * Finds leaders that other nodes can reach but this node cannot, by querying them through the other nodes. This
+ * distinguishes a network fault of this node, which clients can avoid by using another node, from a leader that is
+ * down. Thread safe.
  */
 final class HiddenLeaders {
     /** Response: one byte, 1 if the node leads a group that holds keys. */
@@ -32,7 +33,7 @@ final class HiddenLeaders {
     /** For each unresponsive node, the value of {@link #relayOf}. */
     private final Map<String, String> relays = new ConcurrentHashMap<>();
 
-    /** Only the polling thread uses it. */
+    /** Rotates the choice of relays. Polling thread only. */
     private int round;
 
     /** @param leads whether this node leads a group that holds keys; must not block */

@@ -66,16 +66,16 @@ public final class HostKvService implements KvService {
     @Override
     public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops) {
         return ops.stream().anyMatch(op -> op.kind() == KvBatch.Kind.GET)
-                ? limited(() -> parts.writes.batch(ops))
+                ? withLargeReadLimit(() -> parts.writes.batch(ops))
                 : parts.writes.batch(ops);
     }
 
     @Override
     public CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable) {
-        return limited(() -> parts.reads.scan(scan, linearizable));
+        return withLargeReadLimit(() -> parts.reads.scan(scan, linearizable));
     }
 
-    private <T> CompletableFuture<T> limited(Supplier<CompletableFuture<T>> read) {
+    private <T> CompletableFuture<T> withLargeReadLimit(Supplier<CompletableFuture<T>> read) {
         if (!largeReads.tryAcquire()) {
             return CompletableFuture.failedFuture(new FlotillaException.Busy(
                     MAX_LARGE_READS + " scans and batches with gets are in progress; try again"));
@@ -132,7 +132,8 @@ public final class HostKvService implements KvService {
     }
 
     private CompletableFuture<MemberChange> joinEveryGroup(String address, @Nullable String hostId, long store) {
-        // A member may have to replace its disk, since the first configuration needs every node.
+        // While the first configuration is pending, reject only new nodes. That configuration needs every member, so
+        // one that has replaced its disk must be able to rejoin.
         if (parts.cluster.isPending()
                 && (hostId == null || parts.members.deployment().host(hostId) == null)) {
             throw new FlotillaException.Unavailable(

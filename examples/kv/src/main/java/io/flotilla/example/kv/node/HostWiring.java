@@ -27,12 +27,15 @@ import org.jspecify.annotations.Nullable;
 public final class HostWiring {
     private HostWiring() {}
 
-    /** The host of a stopped node. */
+    /** Returns the host configuration for offline commands on a stopped node. */
     public static NodeHostConfig host(KvConfig config) {
         return builder(config, NettyTransport.factory(transport(config))).build();
     }
 
-    /** The host of a running node. It balances leaders, and places replicas once the cluster has a configuration. */
+    /**
+     * Returns the host configuration of a running node. The host balances leaders, and places replicas once the cluster
+     * has a configuration.
+     */
     public static NodeHostConfig host(
             KvConfig config, TransportFactory transport, GroupMachines machines, KvMetrics metrics) {
         return builder(config, transport)
@@ -63,7 +66,8 @@ public final class HostWiring {
     /** Returns the initial Raft addresses by host id. */
     public static Map<String, String> addresses(KvConfig config) {
         Map<String, String> addresses = new TreeMap<>();
-        // Recorded addresses may have been reassigned, so each is used once, and this node's own only for itself.
+        // Recorded addresses may have been reassigned. Skip a peer whose address is already used by this node or
+        // another peer.
         Set<HostPort> taken = new HashSet<>(Set.of(config.address()));
         config.members().forEach((id, at) -> {
             if (id.equals(config.hostId()) || taken.add(at)) {

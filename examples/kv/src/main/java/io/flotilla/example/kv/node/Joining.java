@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Joins an existing cluster: fetches its settings from a member ({@link #fetchClusterInfo}), then asks to be added to every
- * group. The request is retried until it is accepted and is not recorded after that, so a removed node stays removed
- * when it restarts.
+ * Joins an existing cluster: fetches its settings from a member ({@link #fetchClusterInfo}), then asks to be added to
+ * every group. The request is retried until it is accepted. Later starts do not repeat it, so a removed node stays
+ * removed when it restarts.
  */
 public final class Joining implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);

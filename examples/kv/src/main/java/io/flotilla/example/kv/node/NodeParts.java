@@ -38,7 +38,7 @@ public final class NodeParts implements AutoCloseable {
     private static final int QUEUE = 4096;
     private static final long HOUSEKEEPING_MS = 500;
 
-    final ExecutorService adminPool = pool("kv-admin", 2);
+    final ExecutorService adminPool = newThreadPool("kv-admin", 2);
     final AddressBook book;
     final MemberChanges members;
     final ClusterConfig cluster;
@@ -68,7 +68,7 @@ public final class NodeParts implements AutoCloseable {
         this.config = config;
         this.host = host;
         this.access = access;
-        readers = pool("kv-reader", config.threads());
+        readers = newThreadPool("kv-reader", config.threads());
         SessionWriter writer = new SessionWriter(host, config.clients().timeout());
         book = new AddressBook(host, HostWiring.addresses(config));
         members = new MemberChanges(host, config.hostId(), config.groups(), book, adminPool);
@@ -93,12 +93,12 @@ public final class NodeParts implements AutoCloseable {
     /** Why the node cannot serve; empty when it can. */
     String notReady() {
         String advice = failures.advice();
-        return advice.isEmpty() ? readiness.reason() : advice;
+        return advice.isEmpty() ? readiness.notReadyReason() : advice;
     }
 
     /** Completes with the reason when the node has failed in a way that a restart can heal. */
     public CompletableFuture<String> failure() {
-        return failures.exit();
+        return failures.exitSignal();
     }
 
     public KvService service() {
@@ -117,16 +117,16 @@ public final class NodeParts implements AutoCloseable {
         if (joining != null) {
             joining.start();
         }
-        repeat(failures);
-        repeat(access::reload);
-        repeat(backups::expire);
-        repeat(cluster::reconcile);
+        schedulePeriodically(failures);
+        schedulePeriodically(access::reload);
+        schedulePeriodically(backups::expire);
+        schedulePeriodically(cluster::reconcile);
         if (!config.cluster().seeds().isEmpty()) {
-            repeat(new AddressRefresh(config, host, book));
+            schedulePeriodically(new AddressRefresh(config, host, book));
         }
     }
 
-    private void repeat(Runnable task) {
+    private void schedulePeriodically(Runnable task) {
         var unused = housekeeping.scheduleWithFixedDelay(
                 () -> {
                     try {
@@ -140,7 +140,7 @@ public final class NodeParts implements AutoCloseable {
                 TimeUnit.MILLISECONDS);
     }
 
-    private static ExecutorService pool(String name, int threads) {
+    private static ExecutorService newThreadPool(String name, int threads) {
         return new ThreadPoolExecutor(
                 threads,
                 threads,

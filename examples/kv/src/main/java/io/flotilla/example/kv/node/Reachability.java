@@ -18,7 +18,10 @@ final class Reachability {
     /** An empty request. A release without this call responds with an error, which also proves a round trip. */
     static final String PING = "kv.ping";
 
-    /** Long, because an overloaded node answers late. Each poll sends a ping, so its answers still arrive steadily. */
+    /**
+     * The timeout is long, because an overloaded node answers late. Each poll sends a new ping, so that node's answers
+     * still arrive steadily.
+     */
     static final Duration PING_TIMEOUT = Duration.ofSeconds(10);
 
     private static final long FAILING_NS = 2_000_000_000L;
@@ -37,7 +40,7 @@ final class Reachability {
 
     private static final long MAX_UNREACHABLE_NS = 15_000_000_000L;
 
-    /** A slow round trip counts until a ping is answered this much later. */
+    /** How long a slow round trip counts as recent. The first response after this time replaces it. */
     private static final long RECENT_NS = 10_000_000_000L;
 
     private record RoundTrip(long durationNs, long endNs) {

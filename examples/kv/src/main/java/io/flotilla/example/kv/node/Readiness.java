@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether the node is ready. Each group must have served one linearizable read through this node, and each
  * local voter must know a leader that answers this node. Without placement, this node must be a voter of every group;
- * with it, the replicas that it has lost must be rebuilt, and every leader that answers other nodes must answer this
+ * with placement, the node's lost replicas must be rebuilt, and every leader that answers other nodes must answer this
  * one. A group without a leader makes only its own voters unready, so that it does not take all nodes out of service.
  */
 public final class Readiness implements AutoCloseable {
@@ -94,7 +94,7 @@ public final class Readiness implements AutoCloseable {
 
     /** Starts the probes. Call it after all replicas have started. */
     public void start() {
-        rounds.execute(this::round);
+        rounds.execute(this::probeGroups);
         var unused = rounds.scheduleWithFixedDelay(this::logAdvice, 0, ADVICE_MS, TimeUnit.MILLISECONDS);
         var unusedPolls = rounds.scheduleWithFixedDelay(this::poll, 0, POLL_MS, TimeUnit.MILLISECONDS);
     }
@@ -110,14 +110,14 @@ public final class Readiness implements AutoCloseable {
                 hiddenLeaders.poll(failing.getOrDefault(true, List.of()), failing.getOrDefault(false, List.of()));
                 rebuild.poll(placement);
             } else if (!rebuild.reason().isEmpty()) {
-                var unused = reason(); // ends the check once this node is a voter of every group
+                var unused = notReadyReason(); // ends the check once this node is a voter of every group
             }
         } catch (RuntimeException e) { // an uncaught exception would cancel all later polls
             LOG.debug("will retry: {}", e.toString());
         }
     }
 
-    /** The other nodes that may have to answer a request to this one. */
+    /** The peers that this node may need in order to serve a request. */
     private Set<String> neededPeers(@Nullable PlacementConfig placement) {
         Set<String> nodes = new TreeSet<>(
                 placement != null
@@ -133,8 +133,8 @@ public final class Readiness implements AutoCloseable {
                         group.groupId() != Placement.METADATA_GROUP && group.replicaRole() == ReplicaRole.LEADER);
     }
 
-    /** Returns why the node cannot serve; empty if it is ready. Any thread; does not block. */
-    String reason() {
+    /** Returns why the node cannot serve; empty if it is ready. Thread safe; does not block. */
+    String notReadyReason() {
         HostHealth health = host.health();
         if (!health.live()) {
             return advice() + String.join("; ", health.problems());
@@ -181,7 +181,7 @@ public final class Readiness implements AutoCloseable {
         return reason.isEmpty() ? rebuild.reason() : reason;
     }
 
-    /** Why requests for the groups whose leader this node must look up would fail; empty if no reason is known. */
+    /** Why forwarding would fail for groups that have no replica on this node; empty if no reason is known. */
     private String forwardingReason(Set<String> others) {
         if (!others.isEmpty() && others.stream().allMatch(peers::isUnreachable)) {
             return "no other node answers this node" + NETWORK_ADVICE;
@@ -252,7 +252,7 @@ public final class Readiness implements AutoCloseable {
         rounds.shutdownNow();
     }
 
-    private void round() {
+    private void probeGroups() {
         for (Long group : waiting) {
             if (probing.add(group)) {
                 probe(group);
@@ -262,11 +262,14 @@ public final class Readiness implements AutoCloseable {
         if (waiting.isEmpty()) {
             LOG.info("all {} groups have served a read through this node", groups);
         } else {
-            var unused = rounds.schedule(this::round, ROUND_MS, TimeUnit.MILLISECONDS);
+            var unused = rounds.schedule(this::probeGroups, ROUND_MS, TimeUnit.MILLISECONDS);
         }
     }
 
-    /** Keeps running on a ready node, because its former cluster may contact it at any time. */
+    /**
+     * Logs advice for the operator. Runs even on a ready node, because the node's former cluster may contact it at any
+     * time.
+     */
     private void logAdvice() {
         if (!advised && joining == null && isRefused()) {
             advised = true;

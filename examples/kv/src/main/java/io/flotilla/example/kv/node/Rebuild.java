@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
 /**
- * With placement, keeps a node unready after its start until the replicas that it lost with its disk vote again. An
+ * Keeps a node that has lost its disk unready until placement has rebuilt its replicas as voters. An
  * orchestrator would otherwise stop the next node, and those groups would lose their quorum. Thread safe.
  */
 final class Rebuild {
@@ -26,7 +26,7 @@ final class Rebuild {
     private final String self;
     private final AtomicBoolean polling = new AtomicBoolean();
 
-    /** Stays empty once it is empty: later moves do not affect readiness. */
+    /** Why the node is not ready. Once empty, it stays empty: later moves do not affect readiness. */
     private volatile String reason = "this node is checking whether it has lost replicas";
 
     Rebuild(NodeHost host, String self) {
@@ -49,17 +49,17 @@ final class Rebuild {
         if (!reason.isEmpty() && polling.compareAndSet(false, true)) {
             var unused = host.placement()
                     .observe(POLL_TIMEOUT)
-                    .thenAcceptAsync(view -> update(pending(config, view, self)))
+                    .thenAcceptAsync(view -> updateReasonIfRebuilding(describePending(config, view, self)))
                     .whenComplete((nothing, failure) -> polling.set(false));
         }
     }
 
-    private synchronized void update(String pending) {
+    private synchronized void updateReasonIfRebuilding(String pending) {
         reason = reason.isEmpty() ? "" : pending;
     }
 
     /** Describes the groups that wait for a replica on node {@code self}; empty if there are none. */
-    static String pending(PlacementConfig config, ClusterView view, String self) {
+    static String describePending(PlacementConfig config, ClusterView view, String self) {
         long reported = view.groups().stream()
                 .filter(group -> config.manages(group.groupId()))
                 .count();
@@ -95,7 +95,7 @@ final class Rebuild {
             joining |= own && replica.isJoining();
             voters += replica.role() != MemberRole.LEARNER && !replica.lost() ? 1 : 0;
         }
-        // A group that only moves here for balance keeps all its voters meanwhile.
+        // Ignore replicas that move here only for load balancing: their groups keep all voters during the move.
         return joining
                 && (group.groupId() == Placement.METADATA_GROUP || voters < wantedVoters(config, group.groupId()));
     }

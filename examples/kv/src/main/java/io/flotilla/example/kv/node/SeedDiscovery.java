@@ -45,7 +45,7 @@ public final class SeedDiscovery {
                 : stored;
     }
 
-    /** Returns this node's response to other seeds. Any thread. */
+    /** Returns this node's response to other seeds. Thread safe. */
     public SeedInfo info() {
         SeedRecord now = record;
         return new SeedInfo(
@@ -59,8 +59,8 @@ public final class SeedDiscovery {
                 Map.of(config.hostId(), config.address().toString()));
     }
 
-    /** Returns why this node has no cluster yet. Any thread. */
-    public String waiting() {
+    /** Returns why this node has no cluster yet. Thread safe. */
+    public String waitingReason() {
         return waiting;
     }
 

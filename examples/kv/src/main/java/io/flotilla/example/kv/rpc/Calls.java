@@ -50,7 +50,8 @@ final class Calls {
 
     private static final long NO_LIMIT = -1;
     /**
-     * Above the batch limit, so that a slightly oversized batch gets the specific error instead of a protocol error.
+     * The maximum number of elements in a Thrift container. It exceeds the batch limit, so that a slightly oversized
+     * batch gets the specific error instead of a protocol error.
      */
     private static final long MAX_ELEMENTS = 10L * RequestLimits.MAX_OPS;
 
@@ -90,7 +91,7 @@ final class Calls {
             call = in.readMessageBegin();
         } catch (TException e) {
             String message = "the message is not in Thrift's strict binary protocol: " + reason(e);
-            return CompletableFuture.completedFuture(Reply.last(TApplicationException.PROTOCOL_ERROR, message));
+            return CompletableFuture.completedFuture(Reply.fatalError(TApplicationException.PROTOCOL_ERROR, message));
         }
         try {
             return serve(call, in, caller);
@@ -133,11 +134,12 @@ final class Calls {
         return startAuthorized(
                         caller,
                         Role.READ,
-                        () -> service.get(key(arguments.isSetKey(), arguments.getKey()), arguments.isLinearizable()))
+                        () -> service.get(
+                                requireKey(arguments.isSetKey(), arguments.getKey()), arguments.isLinearizable()))
                 .handle((found, thrown) -> {
                     KeyValue.get_result result = new KeyValue.get_result();
                     if (thrown != null) {
-                        return failed(call, result.setFailure(exception(Failure.ofRead(thrown))));
+                        return failed(call, result.setFailure(toThriftException(Failure.ofRead(thrown))));
                     }
                     byte[] bytes = found.value();
                     return Reply.result(call, result.setSuccess(value(found)), bytes == null ? 0 : bytes.length);
@@ -146,25 +148,26 @@ final class Calls {
 
     private CompletableFuture<Reply> put(TMessage call, KeyValue.put_args arguments, Caller caller) {
         return startAuthorized(caller, Role.WRITE, () -> {
-                    byte[] key = key(arguments.isSetKey(), arguments.getKey());
+                    byte[] key = requireKey(arguments.isSetKey(), arguments.getKey());
                     return service.put(key, value(arguments.isSetValue(), arguments.getValue()));
                 })
                 .handle((revision, thrown) -> {
                     KeyValue.put_result result = new KeyValue.put_result();
                     return thrown == null
                             ? Reply.result(call, result.setSuccess(revision), 0)
-                            : failed(call, result.setFailure(exception(Failure.ofWrite(thrown))));
+                            : failed(call, result.setFailure(toThriftException(Failure.ofWrite(thrown))));
                 });
     }
 
     private CompletableFuture<Reply> remove(TMessage call, KeyValue.remove_args arguments, Caller caller) {
-        return startAuthorized(caller, Role.WRITE, () -> service.delete(key(arguments.isSetKey(), arguments.getKey())))
+        return startAuthorized(
+                        caller, Role.WRITE, () -> service.delete(requireKey(arguments.isSetKey(), arguments.getKey())))
                 .handle((revision, thrown) -> {
                     KeyValue.remove_result result = new KeyValue.remove_result();
                     if (thrown != null) {
                         Failure failure = Failure.ofWrite(thrown);
                         if (failure.outcome() != io.flotilla.Outcome.APPLIED) {
-                            return failed(call, result.setFailure(exception(failure)));
+                            return failed(call, result.setFailure(toThriftException(failure)));
                         }
                     }
                     return Reply.result(call, result, 0);
@@ -177,9 +180,9 @@ final class Calls {
                         caller,
                         Role.WRITE,
                         () -> service.compareAndSet(
-                                key(arguments.isSetKey(), arguments.getKey()),
+                                requireKey(arguments.isSetKey(), arguments.getKey()),
                                 value(arguments.isSetValue(), arguments.getValue()),
-                                revision(arguments.isSetIfRevision(), arguments.getIfRevision())))
+                                requireRevision(arguments.isSetIfRevision(), arguments.getIfRevision())))
                 .handle((swap, thrown) -> {
                     KeyValueException failure = failure(swap, thrown, arguments.getIfRevision());
                     return Reply.result(
@@ -193,9 +196,9 @@ final class Calls {
                         caller,
                         Role.WRITE,
                         () -> service.compareAndSet(
-                                key(arguments.isSetKey(), arguments.getKey()),
+                                requireKey(arguments.isSetKey(), arguments.getKey()),
                                 null,
-                                revision(arguments.isSetIfRevision(), arguments.getIfRevision())))
+                                requireRevision(arguments.isSetIfRevision(), arguments.getIfRevision())))
                 .handle((swap, thrown) -> {
                     KeyValueException failure = failure(swap, thrown, arguments.getIfRevision());
                     return Reply.result(
@@ -205,18 +208,19 @@ final class Calls {
 
     private static @Nullable KeyValueException failure(Swap swap, @Nullable Throwable thrown, long ifRevision) {
         if (thrown != null) {
-            return exception(Failure.ofWrite(thrown));
+            return toThriftException(Failure.ofWrite(thrown));
         }
         return swap.applied()
                 ? null
-                : new KeyValueException(Outcome.NOT_APPLIED, swap.mismatch(ifRevision)).setRevision(swap.revision());
+                : new KeyValueException(Outcome.NOT_APPLIED, swap.mismatchMessage(ifRevision))
+                        .setRevision(swap.revision());
     }
 
-    private static long revision(boolean given, long ifRevision) {
+    private static long requireRevision(boolean given, long ifRevision) {
         if (!given) {
             throw new FlotillaException.InvalidRequest("ifRevision is missing");
         }
-        return RequestLimits.revision(ifRevision);
+        return RequestLimits.checkedRevision(ifRevision);
     }
 
     private CompletableFuture<Reply> batch(TMessage call, KeyValue.batch_args arguments, Caller caller) {
@@ -225,19 +229,19 @@ final class Calls {
         return startAuthorized(
                         caller,
                         ops.stream().allMatch(op -> op.getKind() == OpKind.GET) ? Role.READ : Role.WRITE,
-                        () -> service.batch(
-                                RequestLimits.batch(ops.stream().map(Calls::op).toList())))
+                        () -> service.batch(RequestLimits.checkedBatch(
+                                ops.stream().map(Calls::toBatchOp).toList())))
                 .handle((results, thrown) -> Reply.result(
                         call,
                         thrown != null
-                                ? result.setFailure(exception(Failure.ofWrite(thrown)))
+                                ? result.setFailure(toThriftException(Failure.ofWrite(thrown)))
                                 : result.setSuccess(
-                                        results.stream().map(Calls::reply).toList()),
+                                        results.stream().map(Calls::toOpReply).toList()),
                         0));
     }
 
-    private static KvBatch.Op op(Op op) {
-        byte[] key = key(op.isSetKey(), op.getKey());
+    private static KvBatch.Op toBatchOp(Op op) {
+        byte[] key = requireKey(op.isSetKey(), op.getKey());
         if (!op.isSetKind() || (op.getKind() != OpKind.PUT && op.isSetValue())) {
             throw new FlotillaException.InvalidRequest("an operation needs a known kind, and only a put has a value");
         }
@@ -248,11 +252,13 @@ final class Calls {
         };
     }
 
-    private static OpReply reply(OpResult result) {
+    private static OpReply toOpReply(OpResult result) {
         OpReply reply = new OpReply(result.value().revision());
         byte[] value = result.value().value();
         Failure failure = result.failure();
-        return failure != null ? reply.setFailure(exception(failure)) : value != null ? reply.setValue(value) : reply;
+        return failure != null
+                ? reply.setFailure(toThriftException(failure))
+                : value != null ? reply.setValue(value) : reply;
     }
 
     private CompletableFuture<Reply> scan(TMessage call, KeyValue.scan_args arguments, Caller caller) {
@@ -262,7 +268,7 @@ final class Calls {
                         caller,
                         Role.READ,
                         () -> service.scan(
-                                RequestLimits.scan(
+                                RequestLimits.checkedScan(
                                         requireNonNullElse(arguments.getPrefix(), none),
                                         requireNonNullElse(arguments.getAfter(), none),
                                         arguments.getLimit() == 0 ? RequestLimits.DEFAULT_PAGE : arguments.getLimit()),
@@ -270,12 +276,12 @@ final class Calls {
                 .handle((page, thrown) -> Reply.result(
                         call,
                         thrown != null
-                                ? result.setFailure(exception(Failure.ofRead(thrown)))
-                                : result.setSuccess(page(page)),
+                                ? result.setFailure(toThriftException(Failure.ofRead(thrown)))
+                                : result.setSuccess(toThriftPage(page)),
                         0));
     }
 
-    private static Page page(KvPage found) {
+    private static Page toThriftPage(KvPage found) {
         Page page = new Page(found.items().stream()
                 .map(item -> new Item()
                         .setKey(item.key())
@@ -291,7 +297,7 @@ final class Calls {
                 .handle((routes, thrown) -> Reply.result(
                         call,
                         thrown != null
-                                ? result.setFailure(exception(Failure.ofRead(thrown)))
+                                ? result.setFailure(toThriftException(Failure.ofRead(thrown)))
                                 : result.setSuccess(new Leaders(routes.leaders(), routes.nodes())),
                         0));
     }
@@ -309,7 +315,7 @@ final class Calls {
         }
     }
 
-    private static byte[] key(boolean given, byte[] key) {
+    private static byte[] requireKey(boolean given, byte[] key) {
         if (!given) {
             throw new FlotillaException.InvalidRequest("the key is missing");
         }
@@ -338,7 +344,7 @@ final class Calls {
         return Reply.result(call, result, 0);
     }
 
-    private static KeyValueException exception(Failure failure) {
+    private static KeyValueException toThriftException(Failure failure) {
         return new KeyValueException(Outcome.valueOf(failure.outcome().name()), failure.message())
                 .setRetryable(failure.isRetryable());
     }

@@ -53,7 +53,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
         }
         int length = in.getInt(in.readerIndex());
         if (length < 1 || length > maxBytes) {
-            TMessage call = length < 1 ? new TMessage() : header(in);
+            TMessage call = length < 1 ? new TMessage() : peekHeader(in);
             if (call == null) {
                 return; // the error has to carry the method name and sequence id
             }
@@ -68,7 +68,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
         } else if (memory.take(in.readableBytes() - heldBytes)) {
             heldBytes = in.readableBytes();
         } else {
-            TMessage call = header(in);
+            TMessage call = peekHeader(in);
             discarding = true;
             release();
             in.skipBytes(in.readableBytes());
@@ -89,7 +89,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
     }
 
     /** Peeks at the message header of the next frame. Returns null if it is incomplete, an empty one if invalid. */
-    private static @Nullable TMessage header(ByteBuf in) {
+    private static @Nullable TMessage peekHeader(ByteBuf in) {
         ByteBuf frame = in.slice();
         if (frame.isReadable(LENGTH_BYTES + Short.BYTES) && frame.getUnsignedShort(LENGTH_BYTES) != STRICT_VERSION) {
             return new TMessage();
@@ -114,7 +114,10 @@ final class FrameDecoder extends ByteToMessageDecoder {
         heldBytes = 0;
     }
 
-    /** True if the name of the frame's method starts as put and remove do. Their replies are small. */
+    /**
+     * Whether the frame calls a put or remove method, judging by the first letters of its name. Such calls have small
+     * replies.
+     */
     static boolean isPlainWrite(byte[] frame) {
         int name = NAME_OFFSET - LENGTH_BYTES;
         return frame.length > name + 1 && ((frame[name] == 'p' && frame[name + 1] == 'u') || frame[name] == 'r');

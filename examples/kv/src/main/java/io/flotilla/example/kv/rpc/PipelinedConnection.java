@@ -14,13 +14,16 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 final class PipelinedConnection extends ChannelInboundHandlerAdapter {
     private static final int MAX_OPEN_CALLS = 1024;
     private static final int CALL_BYTES = 1024;
-    /** A read reserves the largest value, because the size of its reply is not known in advance. */
+    /** The memory reserved per read. It fits the largest value, because the reply's size is not known in advance. */
     private static final int READ_BYTES = 1 << 20;
 
     private final Calls calls;
     private final TimeoutHandler watch;
     private final Reply first;
-    /** Calls whose reply has not been written out, and those of them whose reply is waiting for the socket. */
+    /**
+     * The number of calls whose reply is not written yet. {@link #writing} counts those whose reply is waiting for the
+     * socket.
+     */
     private int open;
 
     private int writing;
@@ -51,7 +54,7 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
         int weight = CALL_BYTES + 3 * frame.length + (FrameDecoder.isPlainWrite(frame) ? 0 : READ_BYTES);
         calls.pipelineBudget().addAndGet(-weight);
         open++;
-        update(ctx);
+        updateReadingAndTimeout(ctx);
         calls.handle(frame, calls.access().identify(null, ctx.channel())).thenAccept(reply -> {
             if (ctx.executor().inEventLoop()) {
                 write(ctx, reply, weight);
@@ -64,16 +67,16 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
     private void write(ChannelHandlerContext ctx, Reply reply, int weight) {
         ending |= reply.last();
         if (writing++ == 0) {
-            watch.writing();
+            watch.markWriting();
         }
-        ctx.write(reply.frame()).addListener(done -> {
+        ctx.write(reply.encodeFramed()).addListener(done -> {
             calls.pipelineBudget().addAndGet(weight);
             open--;
             if (--writing > 0) {
-                watch.writing();
+                watch.markWriting();
             }
             ending |= !done.isSuccess();
-            update(ctx);
+            updateReadingAndTimeout(ctx);
         });
         if (!flushing) {
             flushing = true;
@@ -84,16 +87,16 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void update(ChannelHandlerContext ctx) {
+    private void updateReadingAndTimeout(ChannelHandlerContext ctx) {
         ending |= watch.closesAfterNextResponse();
         if (open == 0 && ending) {
             ctx.close();
             return;
         }
         if (open == 0) {
-            watch.idle();
+            watch.markIdle();
         } else if (writing == 0) {
-            watch.serving();
+            watch.markServing();
         }
         ctx.channel()
                 .config()
@@ -105,11 +108,11 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
 
     private void end(ChannelHandlerContext ctx) {
         ending = true;
-        update(ctx);
+        updateReadingAndTimeout(ctx);
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // a marker
+    @SuppressWarnings("ReferenceEquality") // the timeout event is a sentinel object
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event == TimeoutHandler.REQUEST_TIMEOUT || event instanceof ChannelInputShutdownEvent) {
             end(ctx);

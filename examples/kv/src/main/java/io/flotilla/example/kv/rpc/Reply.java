@@ -32,7 +32,7 @@ record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last) {
     }
 
     /** An error for input that is not a call. It closes the connection. */
-    static Reply last(int type, String message) {
+    static Reply fatalError(int type, String message) {
         return error(new TMessage(), type, message, true);
     }
 
@@ -42,14 +42,14 @@ record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last) {
     }
 
     /** Encodes the reply as a frame. */
-    ByteBuf frame() {
+    ByteBuf encodeFramed() {
         TMemoryBuffer out = encode(new byte[LENGTH_BYTES]);
         int length = out.length();
         return Unpooled.wrappedBuffer(out.getArray(), 0, length).setInt(0, length - LENGTH_BYTES);
     }
 
     /** Encodes the reply without a frame, for a client that uses the unframed transport. */
-    ByteBuf unframed() {
+    ByteBuf encodeUnframed() {
         TMemoryBuffer out = encode(new byte[0]);
         return Unpooled.wrappedBuffer(out.getArray(), 0, out.length());
     }

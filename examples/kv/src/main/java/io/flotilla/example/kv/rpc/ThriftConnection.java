@@ -38,16 +38,16 @@ final class ThriftConnection extends ClientConnection {
             return;
         }
         if (FrameDecoder.isOneway((byte[]) message)) {
-            skip(ctx); // the service has no oneway methods
+            skipRequest(ctx); // the service has no oneway methods
             return;
         }
         serve(ctx, calls.handle((byte[]) message, calls.access().identify(null, ctx.channel())), reply -> {
             if (reply.last() || closesAfterNextResponse()) {
-                respondAndClose(ctx, reply.frame());
+                respondAndClose(ctx, reply.encodeFramed());
             } else if (reply.body() instanceof KeyValue.pipeline_result) {
                 ctx.pipeline().replace(this, null, new PipelinedConnection(calls, watch, reply));
             } else {
-                respond(ctx, reply.frame());
+                respond(ctx, reply.encodeFramed());
             }
         });
     }
@@ -56,13 +56,15 @@ final class ThriftConnection extends ClientConnection {
     protected void onRequestTimeout(ChannelHandlerContext ctx) {
         String message = "the call did not arrive within " + limits.timeouts().requestMs() + " ms";
         respondAndClose(
-                ctx, Reply.last(TApplicationException.PROTOCOL_ERROR, message).frame());
+                ctx,
+                Reply.fatalError(TApplicationException.PROTOCOL_ERROR, message).encodeFramed());
     }
 
     private ByteBuf refusal(int length, TMessage call) {
         if (length >>> Short.SIZE == UNFRAMED) {
             String message = "this port requires the framed transport; wrap the socket in TFramedTransport";
-            return Reply.last(TApplicationException.INVALID_TRANSFORM, message).unframed();
+            return Reply.fatalError(TApplicationException.INVALID_TRANSFORM, message)
+                    .encodeUnframed();
         }
         String message = "a frame of " + Integer.toUnsignedString(length)
                 + " bytes is outside the allowed range of 1 to " + limits.frameBytes()
@@ -74,6 +76,6 @@ final class ThriftConnection extends ClientConnection {
     private static ByteBuf error(TMessage call, int type, String message) {
         return call.type == TMessageType.ONEWAY
                 ? Unpooled.EMPTY_BUFFER
-                : Reply.refusal(call, type, message).frame();
+                : Reply.refusal(call, type, message).encodeFramed();
     }
 }

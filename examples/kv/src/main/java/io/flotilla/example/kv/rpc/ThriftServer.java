@@ -50,7 +50,7 @@ public final class ThriftServer implements AutoCloseable {
         return start(address, Listener.own(threads), limits, new PortSecurity(tls, AccessControl.OPEN), service);
     }
 
-    /** As the other method, on any event loops and with access control. */
+    /** Listens on the given event loops, with access control. Blocks until the address is bound. */
     public static ThriftServer start(
             InetSocketAddress address,
             Listener.Loops loops,
@@ -86,7 +86,8 @@ public final class ThriftServer implements AutoCloseable {
             String message = "all " + limits.connections() + " connections are in use; try again";
             pipeline.addLast(ClientConnection.rejecting(
                     watch,
-                    Reply.last(TApplicationException.INTERNAL_ERROR, message).frame()));
+                    Reply.fatalError(TApplicationException.INTERNAL_ERROR, message)
+                            .encodeFramed()));
         } else {
             pipeline.addLast(
                     new FrameDecoder(limits.frameBytes(), memory),

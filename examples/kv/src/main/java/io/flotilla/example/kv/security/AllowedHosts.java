@@ -38,7 +38,7 @@ public final class AllowedHosts {
     /**
      * Checks a Host header, whatever its port. An IP address is always allowed, because it cannot be rebound.
      *
-     * @param header null if the request has none, which browsers never send
+     * @param header null if the request has no Host header; browsers always send one
      */
     public boolean allows(@Nullable String header) {
         if (names.isEmpty() || header == null) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * resolved here, and the certificate is still verified for the name. Replaced TLS files are read again. Thread safe.
  */
 public final class NodeHttpClient {
-    /** The key of the client for all names that the JDK accepts. */
+    /** The key in {@link #clients} for the shared client, which serves all host names that the JDK accepts. */
     private static final String ORDINARY = "";
 
     private final Duration connectTimeout;

@@ -79,7 +79,7 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Waits for the result of a complete request, and passes it to {@code then} on the event loop. */
     protected final <T> void serve(ChannelHandlerContext ctx, CompletableFuture<T> result, Consumer<T> then) {
         serving = true;
-        watch.serving();
+        watch.markServing();
         result.thenAccept(value -> {
             if (ctx.executor().inEventLoop()) {
                 then.accept(value);
@@ -101,10 +101,10 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Writes a response, and then reads the next request. */
     protected final void respond(ChannelHandlerContext ctx, Object response) {
-        watch.writing();
+        watch.markWriting();
         ctx.writeAndFlush(response).addListener(done -> {
             if (done.isSuccess()) {
-                next(ctx);
+                startNextRequest(ctx);
             } else {
                 ctx.close();
             }
@@ -112,15 +112,16 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Drops a request that must not be answered, and reads the next one. */
-    protected final void skip(ChannelHandlerContext ctx) {
+    protected final void skipRequest(ChannelHandlerContext ctx) {
         serving = true;
-        ctx.executor().execute(() -> next(ctx)); // not inline: many queued requests would overflow the stack
+        ctx.executor()
+                .execute(() -> startNextRequest(ctx)); // not inline: many queued requests would overflow the stack
     }
 
     /** Writes the final response, shuts down the output, and closes the connection after {@link #LINGER_MS}. */
     protected final void respondAndClose(ChannelHandlerContext ctx, Object response) {
         ending = true;
-        watch.writing();
+        watch.markWriting();
         ctx.writeAndFlush(response).addListener(done -> {
             if (!done.isSuccess() || !(ctx.channel() instanceof DuplexChannel channel)) {
                 ctx.close();
@@ -186,9 +187,9 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Reads the next request. Requests that a client sent before it shut down its output are still served. */
-    private void next(ChannelHandlerContext ctx) {
+    private void startNextRequest(ChannelHandlerContext ctx) {
         serving = false;
-        watch.idle();
+        watch.markIdle();
         readNext(ctx);
         closeIfDone(ctx);
     }

@@ -212,7 +212,7 @@ public final class Listener implements AutoCloseable {
         int count = connections.incrementAndGet();
         channel.closeFuture().addListener(closed -> connections.decrementAndGet());
         if (count > 2 * maxConnections) {
-            channel.close(); // connections that are being rejected are bounded too
+            channel.close(); // limits the connections that are open only to receive a rejection
             return;
         }
         initializer.initialize(channel.pipeline(), count > maxConnections && !evictIdleConnection());

@@ -52,7 +52,10 @@ public final class ServerTls implements AutoCloseable {
         this(ca, certificate, key, ClientAuth.REQUIRE);
     }
 
-    /** As the other constructor. With {@link ClientAuth#OPTIONAL}, clients may come without a certificate. */
+    /**
+     * Like {@link #ServerTls(Path, Path, Path)}. With {@link ClientAuth#OPTIONAL}, clients may connect without a
+     * certificate.
+     */
     public ServerTls(Path ca, Path certificate, Path key, ClientAuth clientAuth) throws IOException {
         this.clientAuth = clientAuth;
         try {

@@ -38,7 +38,7 @@ public final class TimeoutHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        arm(ctx, timeouts.requestMs());
+        scheduleCheck(ctx, timeouts.requestMs());
     }
 
     @Override
@@ -55,26 +55,26 @@ public final class TimeoutHandler extends ChannelInboundHandlerAdapter {
     }
 
     /** Call when the request is complete. The service's deadline applies from then on. */
-    public void serving() {
+    public void markServing() {
         enter(State.SERVING, Integer.MAX_VALUE);
     }
 
     /** Call when the response is handed to the socket. */
-    public void writing() {
+    public void markWriting() {
         enter(State.WRITING, timeouts.writeMs());
     }
 
     /** Call when the response is written. */
-    public void idle() {
+    public void markIdle() {
         enter(State.IDLE, timeouts.idleMs());
     }
 
-    /** Any thread. */
+    /** When the connection became idle; {@link #BUSY} during a request. Thread safe. */
     long idleSinceNs() {
         return idleSinceNs;
     }
 
-    /** Makes the next response the final one, because the server is stopping. Any thread. */
+    /** Makes the next response the final one, because the server is stopping. Thread safe. */
     void closeAfterNextResponse() {
         last = true;
     }
@@ -90,22 +90,22 @@ public final class TimeoutHandler extends ChannelInboundHandlerAdapter {
         idleSinceNs = next == State.IDLE ? nowNs : BUSY;
     }
 
-    private void arm(ChannelHandlerContext ctx, long delayMs) {
-        ctx.executor().schedule(() -> check(ctx), delayMs, TimeUnit.MILLISECONDS);
+    private void scheduleCheck(ChannelHandlerContext ctx, long delayMs) {
+        ctx.executor().schedule(() -> checkDeadline(ctx), delayMs, TimeUnit.MILLISECONDS);
     }
 
-    private void check(ChannelHandlerContext ctx) {
+    private void checkDeadline(ChannelHandlerContext ctx) {
         if (removed) {
             return;
         }
         long leftNs = deadlineNs - System.nanoTime();
         if (state == State.IDLE && timeouts.idleMs() == ClientTimeouts.UNLIMITED) {
-            arm(ctx, timeouts.requestMs());
+            scheduleCheck(ctx, timeouts.requestMs());
         } else if (leftNs > 0) {
-            // A request that starts meanwhile has a shorter deadline.
-            arm(ctx, Math.min(timeouts.requestMs(), TimeUnit.NANOSECONDS.toMillis(leftNs) + 1));
+            // Check again within the request timeout, because a request may start before the current deadline.
+            scheduleCheck(ctx, Math.min(timeouts.requestMs(), TimeUnit.NANOSECONDS.toMillis(leftNs) + 1));
         } else if (state == State.RECEIVING) {
-            serving();
+            markServing();
             ctx.fireUserEventTriggered(REQUEST_TIMEOUT);
         } else {
             ctx.close();

@@ -25,7 +25,10 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
     public static final long ANY_REVISION = -1;
     /** Result value: the batch was applied. The data is a {@link KvPage} with one item per get. */
     public static final long APPLIED = -1;
-    /** Result value: the gets exceed {@code maxResultBytes}. A value of 0 or more is the revision that did not match. */
+    /**
+     * Result value: the gets exceed {@code maxResultBytes}. A result of 0 or more instead means that {@code ifRevision}
+     * did not match, and is the key's current revision.
+     */
     public static final long RESULT_TOO_LARGE = -2;
 
     private static final byte VERSION = 1;
@@ -41,7 +44,7 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
     }
 
     /** One operation. {@code value} is empty unless it is a put. */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     public record Op(Kind kind, byte[] key, byte[] value) {
         public Op {
             KvCommand.checkKey(key);
@@ -59,7 +62,7 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
     }
 
     /** Returns the bytes to propose. */
-    @SuppressWarnings("EnumOrdinal") // see Kind
+    @SuppressWarnings("EnumOrdinal") // the order of Kind is part of the log format
     public byte[] encode() {
         int length = HEADER_BYTES;
         for (Op op : ops) {
@@ -89,7 +92,7 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
             Kind[] kinds = Kind.values();
             List<Op> ops = new ArrayList<>();
             while (in.hasRemaining()) {
-                ops.add(new Op(kinds[in.get()], KvPage.take(in, in.getChar()), KvPage.take(in, in.getInt())));
+                ops.add(new Op(kinds[in.get()], KvPage.readBytes(in, in.getChar()), KvPage.readBytes(in, in.getInt())));
             }
             return new KvBatch(ops, ifRevision, maxResultBytes);
         } catch (BufferUnderflowException | IndexOutOfBoundsException | FlotillaException e) {

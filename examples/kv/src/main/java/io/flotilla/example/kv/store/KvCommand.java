@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param key 1 to {@link #MAX_KEY_BYTES} bytes
  * @param value the new value, or null to delete
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record KvCommand(byte[] key, byte @Nullable [] value) {
     /** LMDB keys have at most 511 bytes, and {@link DataKey} adds a prefix. */
     public static final int MAX_KEY_BYTES = 480;

@@ -37,7 +37,10 @@ final class KvEnvironment implements AutoCloseable {
     private static final String IDENTITY = "identity";
     private static final String FORMAT = "format";
 
-    /** This reserves only address space. It is larger than the disk, so that the map never has to grow. */
+    /**
+     * The preferred size of the memory map, which reserves only address space. It is larger than the disk, so that the
+     * map never has to grow.
+     */
     private static final long LARGEST_MAP_BYTES = 1L << 40;
 
     private static final long SMALLEST_MAP_BYTES = 1L << 30;
@@ -70,7 +73,7 @@ final class KvEnvironment implements AutoCloseable {
      */
     static KvEnvironment open(Path directory, String identity) throws KvStoreException {
         createIfAbsent(directory);
-        Env<DirectBuffer> env = openLargest(directory);
+        Env<DirectBuffer> env = openWithLargestMap(directory);
         try {
             env.sync(true); // a killed process may have left unsynced writes in the page cache
             extendIfTruncated(env, directory.resolve(FILE));
@@ -87,12 +90,12 @@ final class KvEnvironment implements AutoCloseable {
         }
     }
 
-    Txn<DirectBuffer> read() {
+    Txn<DirectBuffer> beginRead() {
         return env.txnRead();
     }
 
     KvStore.Usage usage() {
-        try (Txn<DirectBuffer> txn = read()) {
+        try (Txn<DirectBuffer> txn = beginRead()) {
             Stat stat = data.stat(txn);
             return new KvStore.Usage(
                     (env.info().lastPageNumber + 1) * stat.pageSize,
@@ -100,7 +103,7 @@ final class KvEnvironment implements AutoCloseable {
         }
     }
 
-    Txn<DirectBuffer> write() {
+    Txn<DirectBuffer> beginWrite() {
         env.readerCheck(); // a killed reader's slot would keep old pages from being reused
         return env.txnWrite();
     }
@@ -141,7 +144,7 @@ final class KvEnvironment implements AutoCloseable {
     }
 
     /** Allocates an off-heap buffer, which LMDB requires for keys. */
-    static MutableDirectBuffer buffer(int length) {
+    static MutableDirectBuffer allocateDirect(int length) {
         return new UnsafeBuffer(ByteBuffer.allocateDirect(length));
     }
 
@@ -168,7 +171,7 @@ final class KvEnvironment implements AutoCloseable {
         }
     }
 
-    private static Env<DirectBuffer> openLargest(Path directory) throws KvStoreException {
+    private static Env<DirectBuffer> openWithLargestMap(Path directory) throws KvStoreException {
         LmdbException last = null;
         for (long bytes = LARGEST_MAP_BYTES; bytes >= SMALLEST_MAP_BYTES; bytes /= 4) {
             try {
@@ -208,7 +211,7 @@ final class KvEnvironment implements AutoCloseable {
 
     private static DirectBuffer text(String text) {
         byte[] bytes = text.getBytes(UTF_8);
-        MutableDirectBuffer buffer = buffer(bytes.length);
+        MutableDirectBuffer buffer = allocateDirect(bytes.length);
         buffer.putBytes(0, bytes);
         return buffer;
     }

@@ -20,7 +20,7 @@ public record KvPage(List<Item> items, boolean more) {
     private static final int ITEM_BYTES = 14;
 
     /** A key and its value. */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     public record Item(byte[] key, KvValue value) {
         /** Returns the encoded size. */
         public int bytes() {
@@ -47,9 +47,9 @@ public record KvPage(List<Item> items, boolean more) {
         boolean more = in.get() != 0;
         List<Item> items = new ArrayList<>();
         while (in.hasRemaining()) {
-            byte[] key = take(in, in.getChar());
+            byte[] key = readBytes(in, in.getChar());
             long revision = in.getLong();
-            byte[] value = take(in, in.getInt());
+            byte[] value = readBytes(in, in.getInt());
             items.add(new Item(key, revision == 0 ? KvValue.ABSENT : new KvValue(value, revision)));
         }
         return new KvPage(items, more);
@@ -60,8 +60,8 @@ public record KvPage(List<Item> items, boolean more) {
         return items.get(items.size() - 1).key;
     }
 
-    /** Reads {@code length} bytes. It checks the length first, because it comes from untrusted input. */
-    static byte[] take(ByteBuffer in, int length) {
+    /** Reads {@code length} bytes. The length comes from untrusted input, so it is checked first. */
+    static byte[] readBytes(ByteBuffer in, int length) {
         if (length < 0 || length > in.remaining()) {
             throw new BufferUnderflowException();
         }

@@ -11,7 +11,7 @@ public sealed interface KvQuery {
      *
      * @param key must not be modified
      */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record Get(byte[] key) implements KvQuery {
         /** Encodes the query for another node, which responds with an encoded {@link KvPage} of one item. */
         public byte[] encode() {
@@ -26,9 +26,12 @@ public sealed interface KvQuery {
      * @param before exclusive
      * @param limit the most items, at least 1
      */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record Scan(byte[] prefix, byte[] after, byte[] before, int limit) implements KvQuery {
-        /** Returns a scan of clients' keys. They are UTF-8, so they sort before the internal ones, which start with 0xFF. */
+        /**
+         * Returns a scan that covers only clients' keys. These are UTF-8, so they sort before internal keys, which
+         * start with 0xFF.
+         */
         public static Scan of(byte[] prefix, byte[] after, int limit) {
             return new Scan(prefix, after, new byte[] {(byte) 0xFF}, limit);
         }
@@ -65,7 +68,7 @@ public sealed interface KvQuery {
             int maxResultBytes = in.getInt();
             List<byte[]> keys = new ArrayList<>();
             while (in.hasRemaining()) {
-                keys.add(KvPage.take(in, in.getChar()));
+                keys.add(KvPage.readBytes(in, in.getChar()));
             }
             return new Gets(keys, maxResultBytes);
         }
@@ -78,13 +81,13 @@ public sealed interface KvQuery {
     static KvQuery decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         return switch (in.get()) {
-            case 'G' -> new Get(KvPage.take(in, in.remaining()));
+            case 'G' -> new Get(KvPage.readBytes(in, in.remaining()));
             case 'M' -> Gets.decode(in);
             case 'S' ->
                 new Scan(
-                        KvPage.take(in, in.getChar()),
-                        KvPage.take(in, in.getChar()),
-                        KvPage.take(in, in.getChar()),
+                        KvPage.readBytes(in, in.getChar()),
+                        KvPage.readBytes(in, in.getChar()),
+                        KvPage.readBytes(in, in.getChar()),
                         in.getInt());
             default -> throw new IllegalArgumentException("unknown query type " + bytes[0]);
         };

@@ -38,7 +38,7 @@ import org.lmdbjava.Txn;
  * or the store is closed.
  */
 public final class KvStore implements AutoCloseable {
-    /** A layer is flushed early at this size: 32 MiB, or less with a small heap. */
+    /** A {@link PendingLayer} is flushed early at this size: 32 MiB, or less with a small heap. */
     static final long LAYER_BYTES = Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 32);
 
     /** Above this size, an update blocks until the layer is flushed. */
@@ -48,8 +48,8 @@ public final class KvStore implements AutoCloseable {
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** LMDB needs off-heap keys, and only garbage collection frees such buffers, so each thread reuses one. */
-    private static final ThreadLocal<MutableDirectBuffer> LOOKUP_KEY =
-            ThreadLocal.withInitial(() -> KvEnvironment.buffer(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES + 1));
+    private static final ThreadLocal<MutableDirectBuffer> LOOKUP_KEY = ThreadLocal.withInitial(
+            () -> KvEnvironment.allocateDirect(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES + 1));
 
     private final KvEnvironment environment;
     private final Map<Long, GroupRecord> groups = new ConcurrentHashMap<>();
@@ -131,7 +131,7 @@ public final class KvStore implements AutoCloseable {
         try {
             PendingLayer active = layers.active();
             writes.forEach(active::put);
-            active.applied(groupId, batch.lastIndex());
+            active.setAppliedIndex(groupId, batch.lastIndex());
         } finally {
             rotating.readLock().unlock();
         }
@@ -157,24 +157,24 @@ public final class KvStore implements AutoCloseable {
 
     /**
      * Whether an update may block on the disk. It turns true well before {@link #awaitCapacity} blocks, because other
-     * groups keep adding writes. Any thread.
+     * groups keep adding writes. Thread safe.
      */
     boolean updateMayBlock() {
         return layers.active().sizeBytes() > MAX_PENDING_BYTES / 2;
     }
 
-    /** Whether applied writes are held in memory because the disk is full. Any thread. */
+    /** Whether applied writes are held in memory because the disk is full. Thread safe. */
     public boolean isFull() {
         return full;
     }
 
-    /** Whether {@link #get} may have to wait for the disk now. Any thread. */
+    /** Whether {@link #get} may have to wait for the disk now. Thread safe. */
     public boolean lookupMayBlock() {
         return faults.areFrequent();
     }
 
     /**
-     * Returns the value of a key. Any thread.
+     * Returns the value of a key. Thread safe.
      *
      * @throws IllegalStateException if the store is closed
      */
@@ -204,8 +204,8 @@ public final class KvStore implements AutoCloseable {
         try {
             requireOpen();
 
-            try (Txn<DirectBuffer> txn = environment.read()) {
-                return environment.get(txn, encoded(key));
+            try (Txn<DirectBuffer> txn = environment.beginRead()) {
+                return environment.get(txn, encodeKey(key));
             }
         } finally {
             closing.readLock().unlock();
@@ -213,12 +213,15 @@ public final class KvStore implements AutoCloseable {
     }
 
     /** Encodes a key into this thread's buffer, which is valid until the next call. */
-    static DirectBuffer encoded(DataKey key) {
+    static DirectBuffer encodeKey(DataKey key) {
         MutableDirectBuffer buffer = LOOKUP_KEY.get();
         return new UnsafeBuffer(buffer, 0, key.encode(buffer));
     }
 
-    /** Returns a lasting view of a group. No update of the group may run during the call. */
+    /**
+     * Returns a point-in-time view of a group, which stays valid until it is closed. No update of the group may run
+     * during the call.
+     */
     public KvView freeze(long groupId) throws KvStoreException {
         return view(groupId, TreeMap::new);
     }
@@ -242,7 +245,7 @@ public final class KvStore implements AutoCloseable {
             }
             KvView view = new KvView(
                     this,
-                    whileOpen(KvEnvironment::read),
+                    whileOpen(KvEnvironment::beginRead),
                     groupId,
                     new GroupRecord(generation, appliedIndex(groupId)),
                     pending);
@@ -256,7 +259,7 @@ public final class KvStore implements AutoCloseable {
     /** The size of the store's file, and the part of it that is in use, in bytes. */
     public record Usage(long fileBytes, long liveBytes) {}
 
-    /** Measures the file. Writes of the last seconds are not in it yet. */
+    /** Measures the store's file, which does not yet include the last few seconds of writes. */
     public Usage usage() throws KvStoreException {
         return whileOpen(KvEnvironment::usage);
     }
@@ -270,7 +273,7 @@ public final class KvStore implements AutoCloseable {
         T on(KvEnvironment environment) throws KvStoreException;
     }
 
-    /** Runs a call while the environment cannot be closed. */
+    /** Runs a call, and prevents the environment from closing until the call returns. */
     <T> T whileOpen(EnvironmentCall<T> call) throws KvStoreException {
         closing.readLock().lock();
         try {
@@ -342,7 +345,7 @@ public final class KvStore implements AutoCloseable {
         closing.readLock().lock();
         try {
             requireOpen();
-            return new KvSnapshot(environment.read(), groupId, record(groupId));
+            return new KvSnapshot(environment.beginRead(), groupId, record(groupId));
         } finally {
             closing.readLock().unlock();
         }
@@ -377,7 +380,7 @@ public final class KvStore implements AutoCloseable {
         try {
             requireOpen();
             SnapshotRecovery recovery = new SnapshotRecovery(environment, groupId, record(groupId));
-            groups.put(groupId, recovery.empty());
+            groups.put(groupId, recovery.installEmptyState());
             recovery.removePrevious();
         } catch (LmdbException e) {
             throw writeFailed(e);
@@ -459,9 +462,9 @@ public final class KvStore implements AutoCloseable {
     }
 
     private void commit(PendingLayer layer) {
-        MutableDirectBuffer key = KvEnvironment.buffer(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES);
+        MutableDirectBuffer key = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES);
         UnsafeBuffer keyView = new UnsafeBuffer(0, 0);
-        try (Txn<DirectBuffer> txn = environment.write()) {
+        try (Txn<DirectBuffer> txn = environment.beginWrite()) {
             for (Map.Entry<DataKey, KvValue> entry : layer.writes().entrySet()) {
                 keyView.wrap(key, 0, entry.getKey().encode(key));
                 environment.put(txn, keyView, entry.getValue());
@@ -482,13 +485,13 @@ public final class KvStore implements AutoCloseable {
                     cause);
         }
         failure = cause;
-        return fenced(cause);
+        return fencedError(cause);
     }
 
     static void writeRecord(KvEnvironment environment, Txn<DirectBuffer> txn, long groupId, GroupRecord record) {
-        MutableDirectBuffer key = KvEnvironment.buffer(Long.BYTES);
+        MutableDirectBuffer key = KvEnvironment.allocateDirect(Long.BYTES);
         key.putLong(0, groupId, ByteOrder.BIG_ENDIAN);
-        MutableDirectBuffer value = KvEnvironment.buffer(GroupRecord.LENGTH);
+        MutableDirectBuffer value = KvEnvironment.allocateDirect(GroupRecord.LENGTH);
         record.encode(value);
         environment.groups.put(txn, key, value);
     }
@@ -498,7 +501,7 @@ public final class KvStore implements AutoCloseable {
     }
 
     private void loadGroups() throws KvStoreException {
-        try (Txn<DirectBuffer> txn = environment.read();
+        try (Txn<DirectBuffer> txn = environment.beginRead();
                 CursorIterable<DirectBuffer> all = environment.groups.iterate(txn)) {
             for (CursorIterable.KeyVal<DirectBuffer> each : all) {
                 long groupId = each.key().getLong(0, ByteOrder.BIG_ENDIAN);
@@ -512,7 +515,7 @@ public final class KvStore implements AutoCloseable {
         requireOpen();
         Throwable reason = failure;
         if (reason != null) {
-            throw fenced(reason);
+            throw fencedError(reason);
         }
     }
 
@@ -522,7 +525,7 @@ public final class KvStore implements AutoCloseable {
         }
     }
 
-    private static KvStoreException fenced(Throwable reason) {
+    private static KvStoreException fencedError(Throwable reason) {
         return new KvStoreException(
                 "the key-value store failed and accepts no more writes: " + reason.getMessage(), reason);
     }

@@ -29,7 +29,7 @@ public final class KvView implements AutoCloseable {
     private final Txn<DirectBuffer> txn;
     private final long groupId;
     private final GroupRecord record;
-    /** The newest first. */
+    /** The layers of unflushed writes, newest first. */
     private final List<NavigableMap<DataKey, KvValue>> pending;
 
     private boolean closed;
@@ -52,9 +52,12 @@ public final class KvView implements AutoCloseable {
         return record.appliedIndex();
     }
 
-    /** Returns up to {@link KvPage#MAX_BYTES} of a range, but at least one item if it has any. */
+    /**
+     * Returns the first items of a range, up to {@link KvPage#MAX_BYTES}. Returns at least one item unless the range is
+     * empty.
+     */
     public KvPage scan(KvQuery.Scan scan) throws KvStoreException {
-        // The first key after another is that key followed by a zero byte.
+        // The smallest key greater than K is K followed by a zero byte.
         byte[] next = Arrays.copyOf(scan.after(), scan.after().length + 1);
         List<KvPage.Item> items = new ArrayList<>();
         int[] bytes = {0};
@@ -99,7 +102,7 @@ public final class KvView implements AutoCloseable {
 
     private void merge(Cursor<DirectBuffer> cursor, DataKey first, Visitor visitor) throws KvStoreException {
         DirectBuffer encoded =
-                KvStore.encoded(first); // the cursor points into it, so it stays referenced by its thread
+                KvStore.encodeKey(first); // the cursor points into this buffer; a thread local keeps it alive
         DataKey stored = keyAt(cursor, cursor.get(encoded, GetOp.MDB_SET_RANGE));
         Map.Entry<DataKey, KvValue> newer = nextPending(first, true);
         while (stored != null || newer != null) {
@@ -137,7 +140,7 @@ public final class KvView implements AutoCloseable {
         return least;
     }
 
-    /** Idempotent. */
+    /** Releases the read transaction. Idempotent. */
     @Override
     public synchronized void close() {
         if (!closed) {

@@ -27,7 +27,7 @@ final class PageFaults {
         this.stat = stat;
     }
 
-    /** Whether there were many faults between the last two samples, or the count is unknown. Any thread. */
+    /** Whether there were many faults between the last two samples, or the count is unknown. Thread safe. */
     boolean areFrequent() {
         return frequent;
     }

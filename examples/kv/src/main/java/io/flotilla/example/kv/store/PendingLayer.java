@@ -27,7 +27,7 @@ final class PendingLayer {
         sizeBytes.addAndGet(key.key().length + (bytes == null ? 0 : bytes.length) + (long) ENTRY_OVERHEAD_BYTES);
     }
 
-    void applied(long groupId, long index) {
+    void setAppliedIndex(long groupId, long index) {
         appliedByGroup.put(groupId, index);
     }
 

@@ -61,7 +61,7 @@ final class SnapshotFormat {
         }
     }
 
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record Item(byte[] key, KvValue value) {}
 
     /** Reads a snapshot. Its items are unverified until {@link #next} returns null. */

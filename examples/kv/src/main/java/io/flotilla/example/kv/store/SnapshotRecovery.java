@@ -45,33 +45,33 @@ final class SnapshotRecovery {
             SnapshotFormat.Reader reader = new SnapshotFormat.Reader(new BufferedInputStream(in, INPUT_BUFFER_BYTES));
             boolean more = true;
             while (more) {
-                more = copySome(reader, generation, stop);
+                more = copyBatch(reader, generation, stop);
             }
             return switchTo(new GroupRecord(generation, reader.appliedIndex()));
         } catch (Exception e) {
-            removeAfter(e, generation);
+            cleanUpAfterFailure(e, generation);
             throw e;
         }
     }
 
     /** Switches to an empty state, and returns the new record. */
-    GroupRecord empty() {
+    GroupRecord installEmptyState() {
         return switchTo(new GroupRecord(previous.generation() + 1, 0));
     }
 
     private GroupRecord switchTo(GroupRecord next) {
-        try (Txn<DirectBuffer> txn = environment.write()) {
+        try (Txn<DirectBuffer> txn = environment.beginWrite()) {
             KvStore.writeRecord(environment, txn, groupId, next);
             txn.commit();
         }
         return next;
     }
 
-    private void removeAfter(Exception failed, int generation) {
+    private void cleanUpAfterFailure(Exception failed, int generation) {
         try {
             removeGeneration(environment, groupId, generation);
         } catch (LmdbException e) {
-            failed.addSuppressed(e); // the next start removes it
+            failed.addSuppressed(e); // the next start removes the leftover generation
         }
     }
 
@@ -82,12 +82,12 @@ final class SnapshotRecovery {
 
     /** Deletes the generations that an interrupted recovery left behind. */
     static void removeLeftovers(KvEnvironment environment, Map<Long, GroupRecord> groups) {
-        MutableDirectBuffer from = KvEnvironment.buffer(DataKey.KEY_OFFSET);
+        MutableDirectBuffer from = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
         int prefixLength = DataKey.encodePrefix(from, 0, 0);
         while (true) {
             long groupId;
             int generation;
-            try (Txn<DirectBuffer> txn = environment.read();
+            try (Txn<DirectBuffer> txn = environment.beginRead();
                     Cursor<DirectBuffer> cursor = environment.data.openCursor(txn)) {
                 if (!cursor.get(new UnsafeBuffer(from, 0, prefixLength), GetOp.MDB_SET_RANGE)) {
                     return;
@@ -103,10 +103,10 @@ final class SnapshotRecovery {
     }
 
     /** Copies items in one transaction. Returns false at the end of the stream. */
-    private boolean copySome(SnapshotFormat.Reader reader, int generation, StopSignal stop) throws Exception {
-        MutableDirectBuffer key = KvEnvironment.buffer(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES);
+    private boolean copyBatch(SnapshotFormat.Reader reader, int generation, StopSignal stop) throws Exception {
+        MutableDirectBuffer key = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES);
         long copiedBytes = 0;
-        try (Txn<DirectBuffer> txn = environment.write()) {
+        try (Txn<DirectBuffer> txn = environment.beginWrite()) {
             while (copiedBytes < TRANSACTION_BYTES) {
                 stop.throwIfStopped();
                 SnapshotFormat.Item item = reader.next();
@@ -127,14 +127,14 @@ final class SnapshotRecovery {
     private static void removeGeneration(KvEnvironment environment, long groupId, int generation) {
         boolean more = true;
         while (more) {
-            more = removeSome(environment, groupId, generation);
+            more = removeBatch(environment, groupId, generation);
         }
     }
 
-    private static boolean removeSome(KvEnvironment environment, long groupId, int generation) {
-        MutableDirectBuffer prefix = KvEnvironment.buffer(DataKey.KEY_OFFSET);
+    private static boolean removeBatch(KvEnvironment environment, long groupId, int generation) {
+        MutableDirectBuffer prefix = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
         DataKey.encodePrefix(prefix, groupId, generation);
-        try (Txn<DirectBuffer> txn = environment.write()) {
+        try (Txn<DirectBuffer> txn = environment.beginWrite()) {
             int removed = 0;
             try (Cursor<DirectBuffer> cursor = environment.data.openCursor(txn)) {
                 boolean found = cursor.get(prefix, GetOp.MDB_SET_RANGE);

@@ -34,7 +34,7 @@ class StatusCommandTest {
                 .mapToObj(i -> new ClusterStatus.Node("n" + i, "", "", "up", 0, 0, report(reports[i])))
                 .toList();
         ClusterStatus status = new ClusterStatus("kv", "n0", 1, 0, 0, 0, 0, nodes, List.of());
-        return nodes.stream().map(node -> StatusCommand.version(status, node)).toList();
+        return nodes.stream().map(node -> StatusCommand.versionOf(status, node)).toList();
     }
 
     private static NodeReport report(String json) {

@@ -18,8 +18,9 @@ class MoveProgressTest {
 
     @Test
     void removalReportsOnlyMovesThatHaveStarted() {
-        assertThat(MoveProgress.ofLeaving(LEAVING, SETTLED, "n3")).endsWith("1 groups; no move has started yet");
-        assertThat(MoveProgress.ofLeaving(LEAVING, Views.with(Views.leaving("n3"), Views.joining("n4", "")), "n3"))
+        assertThat(MoveProgress.describeLeaving(LEAVING, SETTLED, "n3")).endsWith("1 groups; no move has started yet");
+        assertThat(MoveProgress.describeLeaving(
+                        LEAVING, Views.with(Views.leaving("n3"), Views.joining("n4", "")), "n3"))
                 .endsWith("1 moves have started");
     }
 
@@ -28,7 +29,7 @@ class MoveProgressTest {
         SortedMap<String, ClusterView.Host> hosts = new TreeMap<>(SETTLED.hosts());
         hosts.put("n4", ClusterView.Host.down(Duration.ZERO));
 
-        assertThat(MoveProgress.ofLeaving(LEAVING, new ClusterView(hosts, SETTLED.groups()), "n3"))
+        assertThat(MoveProgress.describeLeaving(LEAVING, new ClusterView(hosts, SETTLED.groups()), "n3"))
                 .contains("no other node can take its replicas", "add a node");
     }
 
@@ -36,17 +37,19 @@ class MoveProgressTest {
     void blockedMoveNamesTheNodeAndTheCause() {
         ClusterView blocked = Views.with(Views.leaving("n3"), Views.joining("n4", "the disk is full"));
 
-        assertThat(MoveProgress.ofLeaving(LEAVING, blocked, "n3")).contains("group 0 waits for n4: the disk is full");
-        assertThat(MoveProgress.ofJoining(LEAVING, blocked, "n4")).contains("group 0 waits for n4: the disk is full");
-        assertThat(MoveProgress.ofJoining(Views.CONFIG, SETTLED, "n3")).isEmpty();
+        assertThat(MoveProgress.describeLeaving(LEAVING, blocked, "n3"))
+                .contains("group 0 waits for n4: the disk is full");
+        assertThat(MoveProgress.describeJoining(LEAVING, blocked, "n4"))
+                .contains("group 0 waits for n4: the disk is full");
+        assertThat(MoveProgress.describeJoining(Views.CONFIG, SETTLED, "n3")).isEmpty();
     }
 
     @Test
     void pausedMovesAreNamedAsTheCause() {
         PlacementConfig leaving = LEAVING.withBalancing(Views.PAUSED.balancing());
 
-        assertThat(MoveProgress.ofLeaving(leaving, SETTLED, "n3")).contains("paused", "maxMoves");
-        assertThat(MoveProgress.ofJoining(leaving, SETTLED, "n4")).contains("paused", "maxMoves");
-        assertThat(MoveProgress.ofJoining(Views.PAUSED, SETTLED, "n3")).isEmpty();
+        assertThat(MoveProgress.describeLeaving(leaving, SETTLED, "n3")).contains("paused", "maxMoves");
+        assertThat(MoveProgress.describeJoining(leaving, SETTLED, "n4")).contains("paused", "maxMoves");
+        assertThat(MoveProgress.describeJoining(Views.PAUSED, SETTLED, "n3")).isEmpty();
     }
 }

@@ -24,29 +24,29 @@ class FailureWatchTest {
 
     @Test
     void nodeExitsOnceAndNotAgainSoonAfterItsRestart() throws IOException {
-        assertThat(watch(directory, "").exit()).isNotDone();
-        assertThat(watch(directory, "I/O error").exit()).isCompletedWithValue("I/O error");
+        assertThat(watch(directory, "").exitSignal()).isNotDone();
+        assertThat(watch(directory, "I/O error").exitSignal()).isCompletedWithValue("I/O error");
 
         FailureWatch restarted = watch(directory, "I/O error");
-        assertThat(restarted.exit()).isNotDone();
+        assertThat(restarted.exitSignal()).isNotDone();
         assertThat(restarted.advice()).contains("failed again", "I/O error", "replace its disk");
 
         Files.setLastModifiedTime(
                 directory.resolve(FailureWatch.FILE),
                 FileTime.from(Instant.now().minus(FailureWatch.RECURRENCE.multipliedBy(2))));
-        assertThat(watch(directory, "I/O error").exit()).isDone();
+        assertThat(watch(directory, "I/O error").exitSignal()).isDone();
     }
 
     @Test
     void nodeStaysUpUntilItsDirectoryTakesAWrite() throws IOException {
         Path absent = directory.resolve("absent");
         FailureWatch watch = watch(absent, "I/O error");
-        assertThat(watch.exit()).isNotDone();
+        assertThat(watch.exitSignal()).isNotDone();
         assertThat(watch.advice()).contains("can be written");
 
         Files.createDirectory(absent);
         watch.run();
 
-        assertThat(watch.exit()).isDone();
+        assertThat(watch.exitSignal()).isDone();
     }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Which states of a group keep node n3 unready after its start. */
 class RebuildTest {
     private static String pending(ClusterView.Replica... others) {
-        return Rebuild.pending(Views.CONFIG, Views.with(others), "n3");
+        return Rebuild.describePending(Views.CONFIG, Views.with(others), "n3");
     }
 
     @Test
@@ -27,7 +27,8 @@ class RebuildTest {
 
     @Test
     void nodeWaitsWhileAGroupIsNotReported() {
-        assertThat(Rebuild.pending(Views.CONFIG, new ClusterView(Views.with().hosts(), List.of()), "n3"))
+        assertThat(Rebuild.describePending(
+                        Views.CONFIG, new ClusterView(Views.with().hosts(), List.of()), "n3"))
                 .contains("only 0 of 1 groups");
     }
 
@@ -40,9 +41,9 @@ class RebuildTest {
 
     @Test
     void pausedMovesAreNamedAsTheCause() {
-        assertThat(Rebuild.pending(Views.PAUSED, Views.with(Views.lost("n3")), "n3"))
+        assertThat(Rebuild.describePending(Views.PAUSED, Views.with(Views.lost("n3")), "n3"))
                 .contains("paused", "maxMoves");
-        assertThat(Rebuild.pending(Views.PAUSED, Views.with(Views.voter("n3", ReplicaRole.FOLLOWER)), "n3"))
+        assertThat(Rebuild.describePending(Views.PAUSED, Views.with(Views.voter("n3", ReplicaRole.FOLLOWER)), "n3"))
                 .isEmpty();
     }
 }

@@ -187,7 +187,7 @@ class KvFullDiskTest {
         try (KvEnvironment environment = KvEnvironment.open(directory, "test")) {
             long free = directory.toFile().getUsableSpace();
             for (int i = 0; i < KvEnvironment.MAX_READERS; i++) {
-                readers.add(environment.read());
+                readers.add(environment.beginRead());
             }
             assertThat(directory.toFile().getUsableSpace()).isEqualTo(free);
             readers.forEach(Txn::close);

@@ -22,7 +22,7 @@ final class Call<T extends @Nullable Object> {
     }
 
     final String method;
-    /** Selects the node; null for any. */
+    /** The key that determines which node gets the call; null if any node will do. */
     final byte @Nullable [] key;
 
     final boolean writes;
@@ -34,7 +34,10 @@ final class Call<T extends @Nullable Object> {
     int attempts;
     volatile long sentNs;
 
-    /** Whether the client made this call itself. It gets one attempt, and a delay does not mark the node as slow. */
+    /**
+     * Whether this is an internal call of the client, not one of the application. Such a call gets one attempt, and its
+     * delay does not mark the node as slow.
+     */
     boolean auxiliary;
 
     /** Whether this attempt was reported as slow. */
@@ -61,8 +64,8 @@ final class Call<T extends @Nullable Object> {
         };
     }
 
-    /** Returns a copy of a read for another node. It can complete this call, but not fail it. */
-    Call<T> backup() {
+    /** Returns a copy of this read to send to another node. The copy can complete this call, but cannot fail it. */
+    Call<T> hedgedCopy() {
         Call<T> copy = new Call<>(method, key, writes, arguments, reader);
         copy.auxiliary = true;
         var unused = copy.result.thenAccept(result::complete);
@@ -74,7 +77,8 @@ final class Call<T extends @Nullable Object> {
         if (value instanceof List<?> replies
                 && !replies.isEmpty()
                 && replies.stream().allMatch(Call::isRetryable)) {
-            throw requireNonNull(((OpReply) replies.get(0)).getFailure()); // a batch without any effect
+            // No operation of the batch had an effect, so the whole call can be retried.
+            throw requireNonNull(((OpReply) replies.get(0)).getFailure());
         }
         result.complete(value);
     }

@@ -36,9 +36,12 @@ final class Connection {
     private static final int CONNECT_MS = 2_000;
     private static final int BUFFER_BYTES = 64 << 10;
     private static final int MAX_REPLY_BYTES = 16 << 20;
-    /** Longer than a node takes by default to answer or refuse a call. */
+    /** The time after which a node counts as unresponsive. It exceeds a node's default timeout for a call. */
     private static final long UNRESPONSIVE_NS = 7_000_000_000L;
-    /** A node that takes longer for a call or the handshake may be frozen or cut off, so other nodes are preferred. */
+    /**
+     * A node that takes longer than this to answer a call or the handshake may be frozen or cut off, so other nodes are
+     * preferred.
+     */
     private static final long SLOW_NS = 1_500_000_000L;
 
     /** How long a node is avoided after its connection has failed. */
@@ -62,7 +65,7 @@ final class Connection {
         this.address = address;
         this.tls = tls;
         this.onFailure = onFailure;
-        writer = daemon("kv-client-write-" + address, this::write);
+        writer = daemon("kv-client-write-" + address, this::writeLoop);
         writer.start();
     }
 
@@ -85,14 +88,14 @@ final class Connection {
         return failure.get() == null;
     }
 
-    /** Whether it is usable and nothing is overdue. It may still be connecting. */
-    boolean isPrompt() {
+    /** Whether the connection is usable and nothing is overdue. It may still be connecting. */
+    boolean isUsableAndNotSlow() {
         return isUsable() && !slow;
     }
 
     /** Whether the node has answered the handshake, and nothing is overdue. */
     boolean isHealthy() {
-        return established && isPrompt();
+        return established && isUsableAndNotSlow();
     }
 
     void send(Call<?> call) {
@@ -102,7 +105,7 @@ final class Connection {
         }
     }
 
-    private void write() {
+    private void writeLoop() {
         try {
             Socket open = connect();
             DataOutputStream out = new DataOutputStream(new BufferedOutputStream(open.getOutputStream(), BUFFER_BYTES));
@@ -113,7 +116,7 @@ final class Connection {
             var unused = readFrame(in);
             open.setSoTimeout(0);
             established = true;
-            daemon("kv-client-read-" + address, () -> read(in)).start();
+            daemon("kv-client-read-" + address, () -> readLoop(in)).start();
             for (int sequence = 1; isUsable(); sequence++) {
                 Call<?> call = unsent.take();
                 call.sentNs = System.nanoTime();
@@ -161,7 +164,7 @@ final class Connection {
         return new TBinaryProtocol(new TMemoryInputTransport(frame));
     }
 
-    private void read(DataInputStream in) {
+    private void readLoop(DataInputStream in) {
         try {
             while (isUsable()) {
                 TProtocol reply = readFrame(in);
@@ -192,7 +195,10 @@ final class Connection {
         }
     }
 
-    /** Reports each sent call once when it is overdue, and hands back the calls that wait for an overdue handshake. */
+    /**
+     * Reports each overdue call to {@code onSlow}, once. If the handshake is overdue, fails the unsent calls as
+     * retryable.
+     */
     void findSlowCalls(long nowNs, Consumer<Call<?>> onSlow) {
         if (!established) {
             slow = nowNs - activeNs > SLOW_NS;
@@ -269,7 +275,7 @@ final class Connection {
         }
     }
 
-    /** The call was sent, so only a read can be repeated. */
+    /** Fails a call that was already sent. It may be retried only if it is a read. */
     private void failSent(Call<?> call, String reason) {
         onFailure.accept(
                 call,

@@ -40,13 +40,13 @@ final class Dispatcher {
 
     private volatile boolean stale = true;
     private volatile boolean closed;
-    /** The nodes that have yet to answer a request for the leaders. */
+    /** The nodes with an outstanding request for the list of leaders. */
     private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
-    /** Owned by the timer. */
+    /** When the list of leaders was last requested. Timer thread only. */
     private long refreshedNs = System.nanoTime() - REFRESH_NS;
 
-    /** Owned by the timer. */
+    /** Selects the next node to ask for the list of leaders. Timer thread only. */
     private int refreshTurn;
 
     Dispatcher(List<String> seeds, Duration timeout, @Nullable SSLContext tls) {
@@ -72,7 +72,7 @@ final class Dispatcher {
             call.result.completeExceptionally(new KeyValueException(Outcome.NOT_APPLIED, "the client is closed"));
             return;
         }
-        send(call, choose(call));
+        send(call, chooseConnection(call));
     }
 
     private void send(Call<?> call, Connection connection) {
@@ -82,19 +82,19 @@ final class Dispatcher {
         }
     }
 
-    /** Prefers the leader, then a live node that answers, then any node that might. */
-    private Connection choose(Call<?> call) {
+    /** Prefers the key's leader, then a live and responsive node, then any node that might respond. */
+    private Connection chooseConnection(Call<?> call) {
         String address = call.attempts == 0 ? topology.leaderOf(call.key) : "";
         Connection leader = address.isEmpty() ? null : connectionTo(address);
         if (leader != null && leader.isHealthy()) {
             return leader;
         }
-        Connection found = next(topology.live(), Connection::isHealthy);
-        found = found != null ? found : next(topology.live(), Connection::isPrompt);
-        found = found != null ? found : next(topology.known(), Connection::isPrompt);
+        Connection found = next(topology.liveNodes(), Connection::isHealthy);
+        found = found != null ? found : next(topology.liveNodes(), Connection::isUsableAndNotSlow);
+        found = found != null ? found : next(topology.knownNodes(), Connection::isUsableAndNotSlow);
         found = found != null || leader == null || !leader.isUsable() ? found : leader;
-        found = found != null ? found : next(topology.known(), Connection::isUsable);
-        return found != null ? found : requireNonNull(next(topology.known(), any -> true));
+        found = found != null ? found : next(topology.knownNodes(), Connection::isUsable);
+        return found != null ? found : requireNonNull(next(topology.knownNodes(), any -> true));
     }
 
     private @Nullable Connection next(List<String> nodes, Predicate<Connection> condition) {
@@ -137,9 +137,10 @@ final class Dispatcher {
     /** A slow read is also sent to another node. The first attempt continues, since the read may simply be large. */
     private void onSlow(Call<?> call) {
         stale = true;
-        Connection other = call.writes || call.result.isDone() ? null : next(topology.known(), Connection::isHealthy);
+        Connection other =
+                call.writes || call.result.isDone() ? null : next(topology.knownNodes(), Connection::isHealthy);
         if (other != null) {
-            send(call.backup(), other);
+            send(call.hedgedCopy(), other);
         }
     }
 
@@ -149,13 +150,13 @@ final class Dispatcher {
         connections.values().forEach(connection -> connection.findSlowCalls(nowNs, this::onSlow));
         if (nowNs - refreshedNs > (stale ? STALE_REFRESH_NS : REFRESH_NS)) {
             refreshedNs = nowNs;
-            refresh();
+            refreshLeaders();
         }
     }
 
     /** Asks the nodes in turn for the leaders, without waiting for one that does not answer. */
-    private void refresh() {
-        List<String> nodes = topology.known();
+    private void refreshLeaders() {
+        List<String> nodes = topology.knownNodes();
         String node = nodes.get(Math.floorMod(refreshTurn++, nodes.size()));
         if (!asked.add(node)) {
             return;

@@ -25,13 +25,13 @@ import org.jspecify.annotations.Nullable;
  * group, and fails over to other nodes. Thread safe; no method blocks.
  *
  * <p>Futures fail with {@link KeyValueException}. Reads, and writes that certainly had no effect, are retried until the
- * timeout. A write whose connection breaks is not: it fails with the outcome {@code UNKNOWN}. Calls that are in flight
- * together may be applied in any order. Callbacks run on the client's threads, and must not block. Arrays must not be
- * changed until their call completes. A key or prefix with an unpaired surrogate fails with {@code NOT_APPLIED}.
+ * timeout. A write whose connection breaks is not retried: it fails with the outcome {@code UNKNOWN}. Calls that are in
+ * flight together may be applied in any order. Callbacks run on the client's threads, and must not block. Arrays must
+ * not be changed until their call completes. A key or prefix with an unpaired surrogate fails with {@code NOT_APPLIED}.
  */
 public final class KvClient implements AutoCloseable {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
-    /** The largest value that a node accepts, and the most keys and values in a batch. */
+    /** The byte limit for one value, and also for all keys and values of a batch together. */
     private static final int MAX_VALUE_BYTES = 1_043_996;
 
     private static final int MAX_KEY_BYTES = 480;
@@ -84,7 +84,10 @@ public final class KvClient implements AutoCloseable {
                         KeyValue.get_result::getSuccess));
     }
 
-    /** Stores a value, and returns its revision. Fails with the outcome {@code APPLIED} if only that number is lost. */
+    /**
+     * Stores a value, and returns its revision. Fails with the outcome {@code APPLIED} if the write succeeded but its
+     * revision is unknown.
+     */
     public CompletableFuture<Long> put(String key, byte[] value) {
         return withUtf8(
                 key,

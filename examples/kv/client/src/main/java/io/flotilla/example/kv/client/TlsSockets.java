@@ -14,7 +14,8 @@ import javax.net.ssl.SSLSocket;
 
 /**
  * Starts TLS and verifies the node's name. The JDK rejects names with an underscore or a trailing dot, so those are
- * compared here, by the same rules as between nodes. This artifact does not depend on the transport, which has those rules.
+ * compared here, by the same rules as between nodes. The rules are duplicated because the client does not depend on
+ * raft-transport.
  */
 final class TlsSockets {
     private static final Integer DNS_NAME = 2;

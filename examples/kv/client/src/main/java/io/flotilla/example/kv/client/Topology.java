@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * other nodes, and a response with fewer leaders does not replace a recent one. Thread safe.
  */
 final class Topology {
-    /** After this long, any answer replaces the current one. */
+    /** Once the current view is this old, any node's response replaces it. */
     private static final long TRUST_NS = 10_000_000_000L;
 
-    /** A node is forgotten after it was absent from complete answers for this long. */
+    /** A node is dropped once complete responses have not listed it for this long. */
     private static final long EXPIRY_NS = 60_000_000_000L;
 
     private final List<String> seeds;
@@ -37,12 +37,12 @@ final class Topology {
     }
 
     /** The seeds and all nodes that were reported recently; never empty. */
-    List<String> known() {
+    List<String> knownNodes() {
         return known;
     }
 
     /** The nodes that are up according to the best recent answer. */
-    List<String> live() {
+    List<String> liveNodes() {
         return live;
     }
 
