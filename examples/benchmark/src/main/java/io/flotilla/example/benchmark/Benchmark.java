@@ -85,7 +85,7 @@ public final class Benchmark {
 
     /** Measures idle groups. Per-request figures are null. */
     private void measureIdle(Cluster cluster) throws InterruptedException {
-        // Reading the counters visits every group and makes work for the JIT compiler, so it is part of the warm-up.
+        // Read the counters during the warm-up, because doing so visits every group and triggers JIT compilation.
         long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
         Thread.sleep(warmupMs * 3 / 4);
         long fsyncs = cluster.fsyncs();

@@ -112,7 +112,7 @@ final class Cluster implements Target, AutoCloseable {
         leaseReads = options.lease;
     }
 
-    /** The requests that the metrics have counted, including the warm-up; 0 if metrics are off. */
+    /** The number of requests that the metrics have counted, including the warm-up; 0 if metrics are off. */
     long meteredRequests() {
         return metrics == null ? 0 : metrics.requests();
     }
@@ -158,12 +158,12 @@ final class Cluster implements Target, AutoCloseable {
         return machine == null ? -1 : machine.count();
     }
 
-    /** Returns the fsyncs of all log stores since they were opened. */
+    /** Returns the number of fsyncs of all log stores since they were opened. */
     long fsyncs() {
         return hosts.stream().mapToLong(host -> host.info().store().syncs()).sum();
     }
 
-    /** Returns the ReadIndex quorum confirmations of all hosts. */
+    /** Returns the number of ReadIndex quorum confirmations of all hosts. */
     long quorumRounds() {
         return hosts.stream()
                 .mapToLong(host -> host.info().counters().getOrDefault("read_rounds", 0L))

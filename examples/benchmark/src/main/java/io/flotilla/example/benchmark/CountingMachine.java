@@ -32,7 +32,7 @@ final class CountingMachine implements ConcurrentStateMachine<Long> {
             batch.result(++next);
             Command command = batch.command();
             if (command.index() == batch.lastIndex()) {
-                keep(command);
+                keepLastCommand(command);
             }
         }
         count = next;
@@ -60,7 +60,7 @@ final class CountingMachine implements ConcurrentStateMachine<Long> {
     }
 
     /** Restores the count. No update may run during the call. */
-    void set(long kept) {
+    void restoreCount(long kept) {
         count = kept;
     }
 
@@ -74,7 +74,7 @@ final class CountingMachine implements ConcurrentStateMachine<Long> {
         return lastLength;
     }
 
-    private void keep(Command command) {
+    private void keepLastCommand(Command command) {
         if (last.length < command.length()) {
             last = new byte[command.length()];
         }

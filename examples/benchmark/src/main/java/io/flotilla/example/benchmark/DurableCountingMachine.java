@@ -54,7 +54,7 @@ final class DurableCountingMachine implements OnDiskStateMachine<DurableCounting
                 ByteBuffer found = ByteBuffer.wrap(stored, at, STATE_BYTES).slice();
                 if (found.getInt(CRC_OFFSET) == crc(found) && found.getLong(0) > appliedIndex) {
                     appliedIndex = found.getLong(0);
-                    counting.set(found.getLong(COUNT_OFFSET));
+                    counting.restoreCount(found.getLong(COUNT_OFFSET));
                     slot = at == 0 ? 1 : 0;
                 }
             }
@@ -104,7 +104,7 @@ final class DurableCountingMachine implements OnDiskStateMachine<DurableCounting
     public void recoverFromSnapshot(InputStream in, StopSignal stop) throws IOException {
         DataInputStream data = new DataInputStream(in);
         appliedIndex = data.readLong();
-        counting.set(data.readLong());
+        counting.restoreCount(data.readLong());
         sync();
     }
 

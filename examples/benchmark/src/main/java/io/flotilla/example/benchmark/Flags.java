@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.Function;
 import picocli.CommandLine;
 
-/** Parses and checks the options of a benchmark. A mistake is an {@link IllegalArgumentException}. */
+/** Parses and checks the options of a benchmark. Invalid options cause an {@link IllegalArgumentException}. */
 final class Flags {
     static final String DIRECTORY = "Data directory on the disk to measure; deleted before and after the run.";
 
@@ -26,7 +26,10 @@ final class Flags {
         }
     }
 
-    /** Returns the result of {@code parser}. After a mistake, prints it with the usage and exits with 2. */
+    /**
+     * Returns the result of {@code parser}. If the arguments are invalid, prints the error and the usage, and exits
+     * with status 2.
+     */
     static <T> T parseOrExit(Class<T> type, Function<List<String>, T> parser, String[] arguments) {
         try {
             return parser.apply(List.of(arguments));
@@ -38,7 +41,10 @@ final class Flags {
         }
     }
 
-    /** An empty path would select the working directory, which the run would then delete. */
+    /**
+     * Parses a directory option. Rejects an empty path: it would select the working directory, which the run would then
+     * delete.
+     */
     private static Path toDirectory(String text) {
         if (text.isEmpty()) {
             throw new CommandLine.TypeConversionException("it must not be empty");

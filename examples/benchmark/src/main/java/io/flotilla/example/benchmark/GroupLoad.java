@@ -11,9 +11,9 @@ final class GroupLoad {
 
     /** The counts of one replica, written by the thread that completes its requests. */
     private static final class Counts {
-        /** Requests completed since the load began. */
+        /** The number of requests completed since the load began. */
         private long completed;
-        /** Requests completed in the measured interval. */
+        /** The number of requests completed in the measured interval. */
         private long measured;
     }
 
@@ -62,13 +62,13 @@ final class GroupLoad {
         return payload;
     }
 
-    void completed(int replica, boolean measured) {
+    void recordCompletion(int replica, boolean measured) {
         Counts mine = counts[replica];
         mine.completed++;
         mine.measured += measured ? 1 : 0;
     }
 
-    /** Requests completed since the load began. Exact once the load has ended. */
+    /** The number of requests completed since the load began. Exact once the load has ended. */
     long completed() {
         long sum = 0;
         for (Counts each : counts) {
@@ -77,7 +77,7 @@ final class GroupLoad {
         return sum;
     }
 
-    /** Requests of the measured interval. Exact once the load has ended. */
+    /** The number of requests completed in the measured interval. Exact once the load has ended. */
     long measured() {
         long sum = 0;
         for (Counts each : counts) {

@@ -3,7 +3,7 @@ package io.flotilla.example.benchmark;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A view of a target that starts at one of its groups, so that a load uses only that range.
+ * A view of a target with shifted group numbers, so that a load uses only the groups from {@code first} on.
  *
  * @param first the group that has index 0 in this view
  */

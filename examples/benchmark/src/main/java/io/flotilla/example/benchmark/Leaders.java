@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 /** Waits for leaders, and spreads them over the hosts. */
 final class Leaders {
     private static final int POLL_MS = 2;
-    /** Slows the polling of many groups, so that it leaves them enough CPU. */
+    /** Lengthens the polling pause by 1 ms per this many groups, so that polling leaves enough CPU for elections. */
     private static final int GROUPS_PER_POLL_MS = 200;
 
     private static final int MOVE_AGAIN_MS = 1000;

@@ -10,8 +10,9 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A closed loop: each group has W {@link Slot}s with one outstanding request each, and a completion issues the next
- * request. Requests go to the leader's replica. After an error, a slot pauses and looks up the leader again.
+ * A closed loop: each group has a fixed number of {@link Slot}s with one outstanding request each, and a completion
+ * issues the next request. Requests go to the leader's replica. After an error, a slot pauses and looks up the leader
+ * again.
  */
 final class Load implements AutoCloseable {
     private static final int RETRY_MS = 20;
@@ -31,7 +32,7 @@ final class Load implements AutoCloseable {
     private final Queue<Slot> parked = new ConcurrentLinkedQueue<>();
 
     /** Resumes parked slots and refreshes the leaders. */
-    private final Thread timer = new Thread(this::watch, "load-timer");
+    private final Thread timer = new Thread(this::runTimer, "load-timer");
 
     private volatile boolean measuring;
     private volatile boolean stopped;
@@ -47,10 +48,10 @@ final class Load implements AutoCloseable {
     }
 
     /**
-     * Opens the window gradually over about {@code rampMs}, because the full load on a cold JVM causes elections.
-     * Blocks.
+     * Raises the outstanding requests per group to {@code window} over about {@code rampMs}, because the full load on a
+     * cold JVM causes elections. Blocks.
      */
-    void open(int window, long rampMs) throws InterruptedException {
+    void rampUp(int window, long rampMs) throws InterruptedException {
         timer.setDaemon(true);
         timer.start();
         int steps = (int) Math.min(window, Math.max(1, rampMs / RAMP_STEP_MS));
@@ -67,7 +68,7 @@ final class Load implements AutoCloseable {
     }
 
     /** Starts or ends the measured interval. Requests that complete within it are counted. */
-    void measure(boolean on) {
+    void setMeasuring(boolean on) {
         measuring = on;
     }
 
@@ -100,7 +101,7 @@ final class Load implements AutoCloseable {
         return stopped;
     }
 
-    /** Requests that failed since the load began. */
+    /** The number of requests that failed since the load began. */
     long errors() {
         return errors.sum();
     }
@@ -129,15 +130,15 @@ final class Load implements AutoCloseable {
         return latencies.take();
     }
 
-    void completed(GroupLoad group, int replica, long latencyNs) {
+    void onCompleted(GroupLoad group, int replica, long latencyNs) {
         boolean measured = measuring;
-        group.completed(replica, measured);
+        group.recordCompletion(replica, measured);
         if (measured) {
             latencies.record(latencyNs);
         }
     }
 
-    void failed(Throwable error) {
+    void onFailed(Throwable error) {
         errors.increment();
         lastError = error;
     }
@@ -150,7 +151,7 @@ final class Load implements AutoCloseable {
         openSlots.decrementAndGet();
     }
 
-    private void watch() {
+    private void runTimer() {
         try {
             for (long turn = 1; !stopped; turn++) {
                 Thread.sleep(RETRY_MS);
@@ -162,7 +163,7 @@ final class Load implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            failed(e);
+            onFailed(e);
         }
     }
 

@@ -45,7 +45,7 @@ final class LoadRun {
         try (Load load = new Load(target, options.groups, options.payloadBytes, reading)) {
             long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
             long rampMs = warmupMs / 2;
-            load.open(options.window, rampMs);
+            load.rampUp(options.window, rampMs);
             Thread.sleep(warmupMs - rampMs);
             measure(load, line);
             boolean agree = reading || replicasAgree(load);
@@ -61,11 +61,11 @@ final class LoadRun {
         long roundsBefore = quorumRounds.getAsLong();
         Map<String, Long> countersBefore = target.counters();
         FlightRecording recording = FlightRecording.begin(options.recording());
-        Meter before = Meter.read(ancestor(options.directory));
-        load.measure(true);
+        Meter before = Meter.read(existingAncestor(options.directory));
+        load.setMeasuring(true);
         Thread.sleep(TimeUnit.SECONDS.toMillis(options.seconds));
-        load.measure(false);
-        Meter after = Meter.read(ancestor(options.directory));
+        load.setMeasuring(false);
+        Meter after = Meter.read(existingAncestor(options.directory));
         Map<String, Long> countersAfter = target.counters();
         long fsyncCount = fsyncs.getAsLong() - fsyncsBefore;
         long rounds = roundsBefore < 0 ? -1 : quorumRounds.getAsLong() - roundsBefore;
@@ -78,8 +78,8 @@ final class LoadRun {
         if (!load.lastError().isEmpty()) {
             line.put("last_error", load.lastError());
         }
-        putCosts(before, after, Math.max(1, measured(load)), line);
-        putCounts(countersBefore, countersAfter, Math.max(1, measured(load)), line);
+        putCosts(before, after, Math.max(1, measuredRequests(load)), line);
+        putCounts(countersBefore, countersAfter, Math.max(1, measuredRequests(load)), line);
         line.put("fsyncs", fsyncCount).put("quorum_rounds", rounds < 0 ? null : rounds);
     }
 
@@ -92,8 +92,8 @@ final class LoadRun {
             most = Math.max(most, load.group(g).measured());
         }
         line.put("seconds", seconds)
-                .put("ops", measured(load))
-                .put("ops_per_s", measured(load) / seconds)
+                .put("ops", measuredRequests(load))
+                .put("ops_per_s", measuredRequests(load) / seconds)
                 .put("p50_us", latencies.getValueAtPercentile(50))
                 .put("p99_us", latencies.getValueAtPercentile(99))
                 .put("p999_us", latencies.getValueAtPercentile(99.9))
@@ -102,7 +102,10 @@ final class LoadRun {
                 .put("group_ops_max", most);
     }
 
-    /** Puts the work of all replicas per operation. Unlike times, these counts hardly depend on the machine. */
+    /**
+     * Adds the engine's counters to the result, summed over all replicas and divided by {@code ops}. Unlike times,
+     * these counts hardly depend on the machine.
+     */
     static void putCounts(Map<String, Long> before, Map<String, Long> after, long ops, JsonLine line) {
         ToLongFunction<String> growth = name -> after.getOrDefault(name, 0L) - before.getOrDefault(name, 0L);
         line.put("steps_per_op", (double) growth.applyAsLong("protocol_steps") / ops)
@@ -123,7 +126,7 @@ final class LoadRun {
                 .put("dev_write_mb", (after.deviceWrittenBytes() - before.deviceWrittenBytes()) / 1048576.0);
     }
 
-    private static long measured(Load load) {
+    private static long measuredRequests(Load load) {
         long sum = 0;
         for (int g = 0; g < load.groupCount(); g++) {
             sum += load.group(g).measured();
@@ -165,7 +168,7 @@ final class LoadRun {
     }
 
     /** Returns the nearest existing ancestor, which is on the device that receives the writes. */
-    static Path ancestor(Path directory) {
+    static Path existingAncestor(Path directory) {
         Path present = directory;
         while (!present.toFile().exists() && present.getParent() != null) {
             present = present.getParent();

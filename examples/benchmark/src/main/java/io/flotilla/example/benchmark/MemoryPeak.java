@@ -12,7 +12,7 @@ final class MemoryPeak implements AutoCloseable {
 
     private final long heapBefore = Meter.heapAfterCollection();
     private final long anonymousKbBefore = Meter.anonymousKb();
-    private final Thread watcher = new Thread(this::watch, "memory-peak");
+    private final Thread watcher = new Thread(this::sampleLoop, "memory-peak");
     private long heap = heapBefore;
     private long anonymousKb = anonymousKbBefore;
     private volatile boolean ended;
@@ -27,7 +27,7 @@ final class MemoryPeak implements AutoCloseable {
         return peak;
     }
 
-    private void watch() {
+    private void sampleLoop() {
         try {
             while (!ended) {
                 heap = Math.max(heap, Meter.heapAfterCollections(COLLECTIONS));
@@ -51,7 +51,7 @@ final class MemoryPeak implements AutoCloseable {
     }
 
     /** Returns the peak growth outside the heap. Call it after {@link #end}. */
-    double outsideMb() {
+    double offHeapMb() {
         return (anonymousKb - anonymousKbBefore) / KIB;
     }
 

@@ -25,7 +25,7 @@ import java.util.Objects;
 record Meter(
         long nanos, long cpuNanos, long allocatedBytes, long gcMillis, long deviceFlushes, long deviceWrittenBytes) {
     private static final int SECTOR_BYTES = 512;
-    /** Fields of /sys/dev/block/M:m/stat: Documentation/admin-guide/iostats.rst of Linux, counted from 0. */
+    /** Zero-based field positions in /sys/dev/block/M:m/stat; see Linux's Documentation/admin-guide/iostats.rst. */
     private static final int SECTORS_WRITTEN = 6;
 
     private static final int FLUSHES = 15;
@@ -38,7 +38,7 @@ record Meter(
 
     /** Reads all counters. {@code directory} selects the block device. */
     static Meter read(Path directory) {
-        long[] device = device(directory);
+        long[] device = deviceCounters(directory);
         return new Meter(
                 System.nanoTime(),
                 ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime(),
@@ -88,7 +88,7 @@ record Meter(
 
     /** Returns the resident set size in KiB; -1 if it is unavailable. */
     static long residentKb() {
-        return status("VmRSS:");
+        return procStatusValue("VmRSS:");
     }
 
     /**
@@ -96,12 +96,12 @@ record Meter(
      * unavailable.
      */
     static long anonymousKb() {
-        return status("RssAnon:");
+        return procStatusValue("RssAnon:");
     }
 
-    /** Threads of this process, those of the JVM itself included. */
+    /** The number of threads in this process, including the JVM's own. */
     static long threads() {
-        return status("Threads:");
+        return procStatusValue("Threads:");
     }
 
     private static long allocated() {
@@ -113,7 +113,7 @@ record Meter(
         return sum;
     }
 
-    private static long status(String key) {
+    private static long procStatusValue(String key) {
         try {
             for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
                 if (line.startsWith(key)) {
@@ -128,7 +128,7 @@ record Meter(
     }
 
     /** Returns the flushes and written bytes of a directory's device. */
-    private static long[] device(Path directory) {
+    private static long[] deviceCounters(Path directory) {
         try {
             long id = ((Number) Files.getAttribute(directory, "unix:dev")).longValue();
             long major = (id >>> MINOR_BITS) & 0xfff;

@@ -54,12 +54,12 @@ enum Metric {
         throw new IllegalArgumentException("unknown metric \"" + label + "\"");
     }
 
-    /** Returns its key in a JSON result. */
+    /** Returns the metric's key in a JSON result. */
     String key() {
         return key;
     }
 
-    /** Returns its title in the table. */
+    /** Returns the metric's title in the table. */
     String title() {
         return title;
     }
@@ -68,28 +68,28 @@ enum Metric {
         return higherIsBetter ? a > b : a < b;
     }
 
-    /** A value with its unit. */
+    /** Formats a value with its unit. */
     String format(double value) {
         return switch (unit) {
-            case COUNT -> grouped(value);
-            case BYTES -> grouped(value) + " B";
-            case KILOBYTES -> fixed(value) + " KB";
-            case MILLIS -> grouped(value) + " ms";
-            case MICROS -> micros(value);
-            case MICROS_OF_CPU -> fixed(value) + " µs";
-            case PERCENT -> fixed(value) + " %";
+            case COUNT -> formatGrouped(value);
+            case BYTES -> formatGrouped(value) + " B";
+            case KILOBYTES -> formatFixed(value) + " KB";
+            case MILLIS -> formatGrouped(value) + " ms";
+            case MICROS -> formatMicros(value);
+            case MICROS_OF_CPU -> formatFixed(value) + " µs";
+            case PERCENT -> formatFixed(value) + " %";
         };
     }
 
-    private static String grouped(double value) {
+    private static String formatGrouped(double value) {
         return String.format(Locale.ROOT, "%,d", Math.round(value));
     }
 
-    private static String fixed(double value) {
-        return value >= PRECISE_BELOW ? grouped(value) : String.format(Locale.ROOT, "%.2f", value);
+    private static String formatFixed(double value) {
+        return value >= PRECISE_BELOW ? formatGrouped(value) : String.format(Locale.ROOT, "%.2f", value);
     }
 
-    private static String micros(double value) {
-        return value >= MILLIS_FROM ? fixed(value / MILLIS_FROM) + " ms" : grouped(value) + " µs";
+    private static String formatMicros(double value) {
+        return value >= MILLIS_FROM ? formatFixed(value / MILLIS_FROM) + " ms" : formatGrouped(value) + " µs";
     }
 }

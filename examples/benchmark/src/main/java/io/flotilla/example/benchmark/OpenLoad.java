@@ -45,7 +45,10 @@ final class OpenLoad {
         this.reading = reading;
     }
 
-    /** Issues the requests of {@code durationMs} on this thread. Those still outstanding count for the next interval. */
+    /**
+     * Issues requests on this thread for {@code durationMs}. Requests still outstanding at the end count towards the
+     * next interval.
+     */
     Interval run(long perSecond, long durationMs) {
         long beginNs = System.nanoTime();
         long count = perSecond * durationMs / 1000;
@@ -66,12 +69,12 @@ final class OpenLoad {
         outstanding.increment();
         CompletableFuture<?> answer = reading ? target.read(group, replica) : target.propose(group, replica, payload);
         var unused = answer.handle((result, error) -> {
-            settle(dueNs, error);
+            recordCompletion(dueNs, error);
             return null;
         });
     }
 
-    private void settle(long dueNs, @Nullable Throwable error) {
+    private void recordCompletion(long dueNs, @Nullable Throwable error) {
         if (error == null) {
             latencies.record(System.nanoTime() - dueNs);
         } else if (error instanceof FlotillaException.Busy) {

@@ -19,13 +19,14 @@ final class OpenLoadRun {
                 options.workload == Workload.READ);
         long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
         load.run(options.rate, warmupMs * 3 / 4);
-        // Reading the counters visits every group, so the queue that it causes drains during the warm-up.
+        // Reading the counters visits every group and delays requests. Do it now, so that the backlog drains during the
+        // warm-up.
         Map<String, Long> countersBefore = target.counters();
         long counted = load.run(options.rate, warmupMs / 4).latencies().getTotalCount();
         FlightRecording recording = FlightRecording.begin(options.recording());
-        Meter before = Meter.read(LoadRun.ancestor(options.directory));
+        Meter before = Meter.read(LoadRun.existingAncestor(options.directory));
         OpenLoad.Interval running = load.run(options.rate, TimeUnit.SECONDS.toMillis(options.seconds));
-        Meter after = Meter.read(LoadRun.ancestor(options.directory));
+        Meter after = Meter.read(LoadRun.existingAncestor(options.directory));
         recording.end();
         OpenLoad.Interval all = load.finish(running, FINISH_MS);
         Histogram latencies = all.latencies();

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 public final class OverloadBench {
     private static final int PAYLOAD_BYTES = 16;
     private static final int OVERLOAD_FACTOR = 3;
-    /** The normal load is this part of the peak. */
+    /** The normal load is the peak throughput divided by this number. */
     private static final int NORMAL_DIVISOR = 4;
 
     private static final double RECOVERED = 0.7;
@@ -74,8 +74,8 @@ public final class OverloadBench {
             require(Leaders.await(cluster, groups, TIMEOUT_MS), "not every group has a leader");
             Leaders.spread(cluster, groups, TIMEOUT_MS);
             long elections = elections(cluster);
-            long peak = peak(cluster);
-            overload(cluster, peak);
+            long peak = measurePeak(cluster);
+            measureOverload(cluster, peak);
             line.put("elections_under_load", elections(cluster) - elections);
             killAndRestart(cluster);
             return true;
@@ -88,9 +88,9 @@ public final class OverloadBench {
         }
     }
 
-    private long peak(Cluster cluster) throws InterruptedException {
+    private long measurePeak(Cluster cluster) throws InterruptedException {
         try (Load load = new Load(cluster, groups, PAYLOAD_BYTES, false)) {
-            load.open(1, 0);
+            load.rampUp(1, 0);
             Thread.sleep(SECONDS.toMillis(warmupSeconds));
             long peak = throughput(load, SECONDS.toMillis(seconds));
             load.stop(TIMEOUT_MS);
@@ -99,7 +99,7 @@ public final class OverloadBench {
         }
     }
 
-    private void overload(Cluster cluster, long peak) throws InterruptedException {
+    private void measureOverload(Cluster cluster, long peak) throws InterruptedException {
         OpenLoad load = new OpenLoad(cluster, new GroupPicker(groups, false), PAYLOAD_BYTES, false);
         long normalRate = Math.max(1, peak / NORMAL_DIVISOR);
         load.run(normalRate, SECONDS.toMillis(seconds) / 2);
@@ -129,7 +129,7 @@ public final class OverloadBench {
     /** Closing the sockets first makes the host look killed to its peers. */
     private void killAndRestart(Cluster cluster) throws InterruptedException {
         try (Load load = new Load(cluster, groups, PAYLOAD_BYTES, false)) {
-            load.open(1, 0);
+            load.rampUp(1, 0);
             Thread.sleep(SECONDS.toMillis(seconds) / 4);
             long before = throughput(load, SECONDS.toMillis(seconds) / 2);
             long killedNs = System.nanoTime();
@@ -172,9 +172,9 @@ public final class OverloadBench {
 
     private static long throughput(Load load, long durationMs) throws InterruptedException {
         long beginNs = System.nanoTime();
-        load.measure(true);
+        load.setMeasuring(true);
         Thread.sleep(durationMs);
-        load.measure(false);
+        load.setMeasuring(false);
         return 1000 * load.latencies().getTotalCount() / millisSince(beginNs);
     }
 

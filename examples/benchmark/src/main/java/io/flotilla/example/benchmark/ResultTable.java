@@ -75,14 +75,14 @@ public final class ResultTable {
             StringJoiner line = new StringJoiner(" | ", "| ", " |\n").add(title).add(metric.title());
             ours.forEach(each -> line.add(each.isEmpty() ? "–" : metric.format(each.getAsDouble())));
             line.add(peer == null ? "–" : metric.format(peer.value()) + " (" + peer.system() + ")");
-            ours.forEach(
-                    each -> line.add(each.isEmpty() || peer == null ? "–" : times(each.getAsDouble() / peer.value())));
+            ours.forEach(each ->
+                    line.add(each.isEmpty() || peer == null ? "–" : formatRatio(each.getAsDouble() / peer.value())));
             out.append(line);
             title = "";
         }
     }
 
-    private static String times(double ratio) {
+    private static String formatRatio(double ratio) {
         return String.format(Locale.ROOT, ratio >= 10 ? "%.0f×" : ratio >= 1 ? "%.1f×" : "%.2f×", ratio);
     }
 }

@@ -21,7 +21,7 @@ public final class SaveLoad {
     private static final int REPLICA = 1;
 
     /** The last index of each group in a written batch. */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record WrittenBatch(int firstGroup, long[] lastIndexes) {}
 
     private final int groups;

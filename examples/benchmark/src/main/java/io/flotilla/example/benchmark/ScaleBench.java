@@ -19,12 +19,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Takes very many idle groups through their life on three hosts: start, sleep, first write, restart, and the loss of a
- * host. Prints one JSON line.
+ * Measures the life cycle of a large number of idle groups on three hosts: start, sleep, first write, restart, and the
+ * loss of a host. Prints one JSON line.
  */
 @Command(name = "benchmark.sh scale", sortOptions = false, showDefaultValues = true)
 public final class ScaleBench {
-    /** The first groups take writes; the rest are idle. */
+    /** The number of groups that receive writes. They come first, and the rest are idle. */
     private static final int BUSY = 48;
 
     private static final int WINDOW = 256;
@@ -178,11 +178,11 @@ public final class ScaleBench {
 
     private static long throughput(Cluster cluster, long durationMs) throws InterruptedException {
         try (Load load = new Load(cluster, BUSY, PAYLOAD.length, false)) {
-            load.open(WINDOW, 0);
+            load.rampUp(WINDOW, 0);
             long beginNs = System.nanoTime();
-            load.measure(true);
+            load.setMeasuring(true);
             Thread.sleep(durationMs);
-            load.measure(false);
+            load.setMeasuring(false);
             long tookMs = millisSince(beginNs);
             load.stop(TIMEOUT_MS);
             return 1000

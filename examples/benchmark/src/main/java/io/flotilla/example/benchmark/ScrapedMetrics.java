@@ -24,7 +24,7 @@ final class ScrapedMetrics implements AutoCloseable {
         return host;
     }
 
-    /** The requests counted on all hosts. */
+    /** The number of requests counted on all hosts. */
     long requests() {
         if (scrapes.isDone()) {
             throw new IllegalStateException("scraping stopped early, so this run understates the cost of metrics");

@@ -6,8 +6,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of a group's W outstanding requests. The thread that completes a request issues the next one, so one thread at a
- * time uses a slot, and the futures publish its fields between threads.
+ * Keeps one request outstanding for a group. The thread that completes a request issues the next one, so one thread at
+ * a time uses a slot, and the futures publish its fields between threads.
  */
 final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
     private final Load load;
@@ -31,7 +31,7 @@ final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
     @Override
     public void accept(@Nullable Object result, @Nullable Throwable error) {
         long now = System.nanoTime();
-        if (settle(now, error)) {
+        if (recordCompletion(now, error)) {
             issue(now);
         }
     }
@@ -52,7 +52,7 @@ final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
             }
             // Already complete, as after a rejection. Looping avoids nested callbacks.
             now = System.nanoTime();
-            if (!settle(now, errorOf(answer))) {
+            if (!recordCompletion(now, errorOf(answer))) {
                 return;
             }
         }
@@ -70,12 +70,12 @@ final class Slot implements BiConsumer<@Nullable Object, @Nullable Throwable> {
     }
 
     /** Records a completion. Returns false if it was a failure, which parks the slot. */
-    private boolean settle(long nowNs, @Nullable Throwable error) {
+    private boolean recordCompletion(long nowNs, @Nullable Throwable error) {
         if (error == null) {
-            load.completed(group, replica, nowNs - issuedNs);
+            load.onCompleted(group, replica, nowNs - issuedNs);
             return true;
         }
-        load.failed(error);
+        load.onFailed(error);
         group.clearLeader();
         load.park(this);
         return false;

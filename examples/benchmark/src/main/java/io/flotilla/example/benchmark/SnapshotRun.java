@@ -125,7 +125,7 @@ final class SnapshotRun {
         try (MemoryPeak peak = MemoryPeak.begin()) {
             join(group);
             peak.end();
-            line.put("stream_heap_mb", peak.heapMb()).put("stream_outside_heap_mb", peak.outsideMb());
+            line.put("stream_heap_mb", peak.heapMb()).put("stream_outside_heap_mb", peak.offHeapMb());
         }
     }
 
@@ -181,11 +181,11 @@ final class SnapshotRun {
     /** Measures writes to the groups {@code [first, first + count)} during an event. */
     private void measure(Writes writes, int first, int count, Event event) throws InterruptedException {
         try (Load load = new Load(new GroupRange(cluster, first), count, options.payloadBytes, false)) {
-            load.open(options.window, Math.min(SETTLE_MS, warmupMs()));
+            load.rampUp(options.window, Math.min(SETTLE_MS, warmupMs()));
             Meter before = Meter.read(options.directory);
-            load.measure(true);
+            load.setMeasuring(true);
             event.run();
-            load.measure(false);
+            load.setMeasuring(false);
             writes.cpuNanos += Meter.read(options.directory).cpuNanos() - before.cpuNanos();
             stuck += load.stop(STOP_MS);
             errors += load.errors();

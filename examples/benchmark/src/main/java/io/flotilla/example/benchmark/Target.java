@@ -24,6 +24,6 @@ interface Target {
         return Map.of();
     }
 
-    /** Commands that one replica's state machine has applied. */
+    /** The number of commands that one replica's state machine has applied. */
     long applied(int group, int replica);
 }

@@ -11,7 +11,7 @@ enum Workload {
     /** Groups that do nothing. */
     IDLE;
 
-    /** As on the command line and in results. */
+    /** The name used on the command line and in results. */
     String label() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -38,10 +38,10 @@ final class LoadTest {
     void onlyTheMeasuredIntervalCounts() throws InterruptedException {
         try (Load load = opened()) {
             target.answerOne();
-            load.measure(true);
+            load.setMeasuring(true);
             target.answerOne();
             target.answerOne();
-            load.measure(false);
+            load.setMeasuring(false);
             target.answerOne();
             assertThat(measured(load)).isEqualTo(2);
             assertThat(load.latencies().getTotalCount()).isEqualTo(2);
@@ -124,7 +124,7 @@ final class LoadTest {
 
     private Load opened() throws InterruptedException {
         Load load = new Load(target, GROUPS, PAYLOAD, false);
-        load.open(WINDOW, 0);
+        load.rampUp(WINDOW, 0);
         return load;
     }
 

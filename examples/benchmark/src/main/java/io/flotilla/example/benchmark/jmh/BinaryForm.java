@@ -10,7 +10,7 @@ import java.nio.ByteOrder;
  *   length of all that follows u64, key length u64, key, value length u64, value
  * </pre>
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 record BinaryForm(byte[] key, byte[] value) {
     private static final int LENGTHS_BYTES = 2 * Long.BYTES;
 
@@ -30,16 +30,16 @@ record BinaryForm(byte[] key, byte[] value) {
     static BinaryForm decode(byte[] bytes) {
         ByteBuffer buffer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         if (length(buffer) != buffer.remaining()) {
-            throw broken();
+            throw malformed();
         }
-        BinaryForm pair = new BinaryForm(next(buffer), next(buffer));
+        BinaryForm pair = new BinaryForm(readField(buffer), readField(buffer));
         if (buffer.hasRemaining()) {
-            throw broken();
+            throw malformed();
         }
         return pair;
     }
 
-    private static byte[] next(ByteBuffer buffer) {
+    private static byte[] readField(ByteBuffer buffer) {
         byte[] part = new byte[length(buffer)];
         buffer.get(part);
         return part;
@@ -48,12 +48,12 @@ record BinaryForm(byte[] key, byte[] value) {
     private static int length(ByteBuffer buffer) {
         long length = buffer.remaining() < Long.BYTES ? -1 : buffer.getLong();
         if (length < 0 || length > buffer.remaining()) {
-            throw broken();
+            throw malformed();
         }
         return (int) length;
     }
 
-    private static IllegalArgumentException broken() {
+    private static IllegalArgumentException malformed() {
         return new IllegalArgumentException("invalid key-value encoding: a length is out of range");
     }
 }

@@ -34,18 +34,18 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 2)
 @Fork(1)
 public class SaveBenchmark {
-    /** Batches that stay in the store. */
+    /** The number of batches that stay in the store. */
     private static final int KEPT_BATCHES = 200;
 
-    /** Groups in the batch. */
+    /** The number of groups in the batch. */
     @Param({"1", "48", "1000"})
     private int groups = 1;
 
-    /** Entries of each group in the batch. */
+    /** The number of entries per group in the batch. */
     @Param({"1", "16"})
     private int entries = 1;
 
-    /** Bytes of an entry. */
+    /** The payload size of an entry. */
     @Param({"16", "1024"})
     private int payloadBytes = 16;
 

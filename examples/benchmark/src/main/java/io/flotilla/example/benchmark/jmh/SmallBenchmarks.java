@@ -11,7 +11,7 @@ import org.openjdk.jmh.Main;
 public final class SmallBenchmarks {
     private SmallBenchmarks() {}
 
-    /** JMH's arguments; none runs everything. */
+    /** Takes JMH's arguments. Without arguments, runs all benchmarks. */
     public static void main(String[] arguments) throws IOException {
         List<String> all = new ArrayList<>(List.of("-prof", "gc"));
         all.addAll(List.of(arguments));

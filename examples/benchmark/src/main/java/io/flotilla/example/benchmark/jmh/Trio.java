@@ -63,7 +63,7 @@ final class Trio {
             peers[id] = new RaftNode(config, start, random::nextLong, RaftObserver.NONE, NOW_NS);
         }
         leader().step(new LocalInput.Campaign(), NOW_NS);
-        settle();
+        runUntilIdle();
         if (leader().role() != RoleKind.LEADER) {
             throw new IllegalStateException("replica 1 should lead, but is " + leader().status(NOW_NS));
         }
@@ -76,14 +76,14 @@ final class Trio {
         }
         EntryBlock block = builder.build(leader().lastIndex() + 1, leader().term(), GROUP_UID);
         leader().step(new LocalInput.Propose(block), NOW_NS);
-        settle();
+        runUntilIdle();
         return leader().commitIndex();
     }
 
     /** Steps all replicas through one ReadIndex request. Returns the commit index. */
     long read(long readId) {
         leader().step(new LocalInput.Read(readId), NOW_NS);
-        settle();
+        runUntilIdle();
         return leader().commitIndex();
     }
 
@@ -91,7 +91,7 @@ final class Trio {
         return peers[(int) LEADER];
     }
 
-    private void settle() {
+    private void runUntilIdle() {
         boolean busy = true;
         while (busy) {
             busy = false;
