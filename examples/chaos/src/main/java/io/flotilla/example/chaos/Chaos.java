@@ -65,7 +65,7 @@ public final class Chaos {
         } catch (IOException e) {
             return failToStart(console, "cannot start: " + e);
         }
-        Runtime.getRuntime().addShutdownHook(new Thread(chaos::interrupted, "clean-up")); // Ctrl-C
+        Runtime.getRuntime().addShutdownHook(new Thread(chaos::onShutdown, "clean-up")); // Ctrl-C
         return chaos.run() ? 0 : EXIT_FAILED;
     }
 
@@ -100,7 +100,7 @@ public final class Chaos {
     }
 
     /** The shutdown hook. It has no effect if the run has already finished. */
-    private void interrupted() {
+    private void onShutdown() {
         Verdict verdict = verdict();
         verdict.addFailure("the run was interrupted before its end");
         conclude(verdict);
@@ -146,7 +146,7 @@ public final class Chaos {
             }
             workload.stop();
             watch.finish(verdict);
-            int lost = workload.lost();
+            int lost = workload.countLostKeys();
             recorder.close();
             if (options.sabotage) {
                 Sabotage.changeOneAnswer(history);
@@ -181,7 +181,7 @@ public final class Chaos {
                 + " ms.");
         console.print(
                 "Faults: " + nemesis.counts() + (nemesis.skipped().isEmpty() ? "" : "; SKIPPED: " + nemesis.skipped()));
-        console.print(lost + " of " + workload.acknowledgedOnce()
+        console.print(lost + " of " + workload.acknowledgedWriteOnceKeys()
                 + " keys that were written once and acknowledged are missing or cannot be read.");
         if (lost > 0) {
             verdict.addFailure(lost + " acknowledged keys are missing or cannot be read");

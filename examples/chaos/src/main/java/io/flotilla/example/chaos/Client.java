@@ -13,7 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One process of the history: one operation at a time, on any node. Used by one thread. */
+/**
+ * A client that counts as one process in the history. It runs one operation at a time, on any node. Used by one thread.
+ */
 final class Client implements AutoCloseable {
     /** Longer than the nodes' request timeout of 2 s. */
     private static final int TIMEOUT_MS = 3_000;
@@ -64,7 +66,10 @@ final class Client implements AutoCloseable {
         return type;
     }
 
-    /** Reads a key, and replaces the value if its revision is unchanged. Values are unique, so a revision stands for one. */
+    /**
+     * Reads a key, and replaces the value if its revision is unchanged. Values are unique, so comparing revisions is
+     * equivalent to comparing values.
+     */
     boolean compareAndSet(int node, String key, String value) {
         JsonObject read;
         // The read may be stale, so it is not part of the history.
@@ -81,7 +86,8 @@ final class Client implements AutoCloseable {
             int status = nodes.get(node)
                     .putIf(key, value.getBytes(UTF_8), read.get("revision").getAsLong())
                     .status();
-            // In a history, a failed cas asserts that the value differed. Other refusals do not.
+            // In a history, a failed compare-and-set asserts that the value differed, so other errors are recorded as
+            // INFO.
             type = status == OK ? EventType.OK : status == MISMATCH ? EventType.FAIL : EventType.INFO;
         } catch (IOException e) {
             type = EventType.INFO;

@@ -18,7 +18,7 @@ final class LastRead {
     }
 
     /** Whether the node returns the expected value. Retries failures until {@code untilNs}. */
-    static boolean finds(int httpPort, String key, long untilNs) {
+    static boolean readsExpectedValue(int httpPort, String key, long untilNs) {
         while (System.nanoTime() - untilNs < 0) {
             try (NodeClient client = new NodeClient(httpPort, TIMEOUT_MS)) {
                 NodeClient.Reply reply = client.get(key);

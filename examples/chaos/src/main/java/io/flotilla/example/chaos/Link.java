@@ -43,7 +43,7 @@ public final class Link implements AutoCloseable {
         start("accept", this::accept);
     }
 
-    /** Such as {@code n1->n2}. */
+    /** The link's name, such as {@code n1->n2}. */
     public String name() {
         return name;
     }
@@ -88,7 +88,7 @@ public final class Link implements AutoCloseable {
                 open.add(near);
                 start("connect", () -> connect(near));
             } catch (IOException e) {
-                return; // closed
+                return; // the link was closed
             }
         }
     }

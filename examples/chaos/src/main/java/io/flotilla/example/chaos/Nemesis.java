@@ -13,9 +13,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Injects one fault at a time until the time is up. Each round has every kind once, in a seeded order. A fault lasts a
- * while and is healed; the next may start before all nodes have recovered. The seed fixes the faults and their
- * durations, but not the timing of the processes.
+ * Injects one fault at a time until the time is up. Each round injects every kind of fault once, in a seeded order. A
+ * fault lasts a while and is healed; the next may start before all nodes have recovered. The seed fixes the faults and
+ * their durations, but not the timing of the processes.
  */
 final class Nemesis {
     private static final int SHORTEST_MS = 1_000;

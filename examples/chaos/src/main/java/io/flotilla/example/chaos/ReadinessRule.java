@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * to a group without a quorum may stay ready. Times are those of {@link System#nanoTime}. Thread safe.
  */
 final class ReadinessRule {
-    /** A probe needs a few seconds to notice a fault. */
+    /** How long a node may stay ready while its writes fail. A probe needs a few seconds to notice a fault. */
     static final long TOLERATED_SECONDS = 9;
 
     private static final long TOLERATED_NS = TimeUnit.SECONDS.toNanos(TOLERATED_SECONDS);
@@ -18,10 +18,10 @@ final class ReadinessRule {
     /** A group that takes no write through any node for this long has an outage. */
     private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(3);
 
-    /** By node: since when it has been ready while all its writes have failed. */
+    /** For each node, the start of the current period in which it was ready but all its writes failed. */
     private final Map<String, Long> failingSinceNs = new TreeMap<>();
 
-    /** By node: since when it has also had a voter of the group. */
+    /** Like {@link #failingSinceNs}, but only for the time in which the node also hosted a voter of the group. */
     private final Map<String, Long> votingSinceNs = new TreeMap<>();
 
     private long servingSinceNs;
@@ -48,7 +48,7 @@ final class ReadinessRule {
     }
 
     /**
-     * Records a write that failed through a node which was ready afterwards.
+     * Records that a write through the node failed, and that the node still reported ready.
      *
      * @param votes whether the node has a voter of the group
      * @return why the node must not be ready; empty if it may be

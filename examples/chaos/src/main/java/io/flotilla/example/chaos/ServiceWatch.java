@@ -66,7 +66,7 @@ final class ServiceWatch {
         } else if (!isReady(node)) {
             rule.onUnready(node.id());
         } else {
-            String violation = rule.onFailedWhileReady(node.id(), votes(node, group), sentNs, doneNs);
+            String violation = rule.onFailedWhileReady(node.id(), hasVoter(node, group), sentNs, doneNs);
             if (!violation.isEmpty()) {
                 violations.putIfAbsent(
                         node.id(),
@@ -116,17 +116,17 @@ final class ServiceWatch {
     }
 
     /** Whether the node reports a voter of the group among its replicas. */
-    private static boolean votes(NodeProcess node, int group) {
+    private static boolean hasVoter(NodeProcess node, int group) {
         try (NodeClient client = new NodeClient(node.httpPort(), TIMEOUT_MS)) {
             NodeClient.Reply reply = client.get("/raft/info", true);
-            return reply.status() == 200 && votes(reply.text(), group);
+            return reply.status() == 200 && hasVoter(reply.text(), group);
         } catch (IOException e) {
             return false;
         }
     }
 
     /** Parses a response of {@code /raft/info}. */
-    private static boolean votes(String info, int group) {
+    private static boolean hasVoter(String info, int group) {
         return JsonParser.parseString(info).getAsJsonObject().getAsJsonArray("result").asList().stream()
                 .map(JsonElement::getAsJsonObject)
                 .anyMatch(replica -> replica.get("ClusterId").getAsLong() == group

@@ -78,7 +78,7 @@ final class Workload {
      *
      * @return the number of write-once keys that are missing or unreadable on any node
      */
-    int lost() {
+    int countLostKeys() {
         int lost = 0;
         int process = CLIENTS;
         for (int node = 0; node < deployment.size(); node++) {
@@ -96,14 +96,15 @@ final class Workload {
     }
 
     /** Returns the number of acknowledged write-once keys. */
-    int acknowledgedOnce() {
+    int acknowledgedWriteOnceKeys() {
         return acknowledgedOnce.size();
     }
 
     private boolean isEverywhere(String key, long untilNs) {
         boolean everywhere = true;
         for (int node = 0; node < deployment.size(); node++) {
-            everywhere = everywhere && LastRead.finds(deployment.node(node).httpPort(), key, untilNs);
+            everywhere = everywhere
+                    && LastRead.readsExpectedValue(deployment.node(node).httpPort(), key, untilNs);
         }
         return everywhere;
     }

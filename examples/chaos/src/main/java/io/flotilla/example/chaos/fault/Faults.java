@@ -7,7 +7,7 @@ import java.util.List;
 public final class Faults {
     private Faults() {}
 
-    /** One of each kind. */
+    /** One fault of each kind. */
     public static List<Fault> all() {
         List<Fault> faults =
                 new ArrayList<>(List.of(new Kill(), new Pause(), new Slow(), new Reset(), new DiskFull(), new Wipe()));
@@ -17,7 +17,7 @@ public final class Faults {
         return faults;
     }
 
-    /** The faults that work where all nodes reach a node through one proxy. */
+    /** The faults that still work when all links to a node share one proxy. */
     public static List<Fault> forSharedLinks(boolean mayStopNodes) {
         List<Fault> faults = new ArrayList<>(List.of(new Slow(), new Reset(), new Unreachable()));
         if (mayStopNodes) {
@@ -26,7 +26,7 @@ public final class Faults {
         return faults;
     }
 
-    /** One of each kind, each begun while groups are moving. */
+    /** One fault of each kind, injected while replicas are moving. */
     public static List<Fault> duringMoves() {
         return all().stream().<Fault>map(DuringMoves::new).toList();
     }

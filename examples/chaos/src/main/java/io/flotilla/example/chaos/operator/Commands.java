@@ -21,11 +21,11 @@ final class Commands {
     private Commands() {}
 
     /** Repeats a command until it succeeds. Throws its last failure after two minutes, or at once if replicas differ. */
-    static void repeat(Deployment deployment, String... arguments) throws IOException {
+    static void runUntilSuccess(Deployment deployment, String... arguments) throws IOException {
         long beginNs = System.nanoTime();
         while (true) {
             try {
-                once(deployment, arguments);
+                runOnce(deployment, arguments);
                 return;
             } catch (IOException e) {
                 if (System.nanoTime() - beginNs > TIMEOUT_NS
@@ -38,7 +38,7 @@ final class Commands {
     }
 
     /** Throws with the command's output unless it succeeds. */
-    static void once(Deployment deployment, String... arguments) throws IOException {
+    static void runOnce(Deployment deployment, String... arguments) throws IOException {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(output, true, UTF_8);
         Map<String, String> environment = Map.of("FLOTILLA_ENDPOINTS", String.join(",", deployment.httpAddresses()));

@@ -29,7 +29,7 @@ public final class DuringOperation implements Fault {
         this.operation = operation;
     }
 
-    /** One of each operation. */
+    /** One instance for each {@link Operation}. */
     public static List<Fault> all() {
         return Arrays.stream(Operation.values())
                 .<Fault>map(DuringOperation::new)

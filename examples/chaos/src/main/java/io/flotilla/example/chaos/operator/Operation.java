@@ -11,7 +11,7 @@ enum Operation {
     REMOVE_AND_ADD(true) {
         @Override
         void run(Deployment deployment, NodeProcess node) throws IOException {
-            Commands.repeat(deployment, "remove", node.id());
+            Commands.runUntilSuccess(deployment, "remove", node.id());
             replaceDisk(deployment, node);
         }
     },
@@ -43,28 +43,28 @@ enum Operation {
     DRAIN(false) {
         @Override
         void run(Deployment deployment, NodeProcess node) throws IOException {
-            Commands.repeat(deployment, "drain", node.id());
-            Commands.repeat(deployment, "drain", "--undo", node.id());
+            Commands.runUntilSuccess(deployment, "drain", node.id());
+            Commands.runUntilSuccess(deployment, "drain", "--undo", node.id());
         }
     },
     BACKUP(false) {
         @Override
         void run(Deployment deployment, NodeProcess node) throws IOException {
             String file = deployment.directory().resolve("backup.fkvb").toString();
-            Commands.repeat(deployment, "backup", file);
-            Commands.once(deployment, "verify", file);
+            Commands.runUntilSuccess(deployment, "backup", file);
+            Commands.runOnce(deployment, "verify", file);
         }
     },
     CHECK(false) {
         @Override
         void run(Deployment deployment, NodeProcess node) throws IOException {
-            Commands.repeat(deployment, "check");
+            Commands.runUntilSuccess(deployment, "check");
         }
     };
 
     private static final long READY_SECONDS = 120;
 
-    /** Whether it stops and starts nodes, so that a fault must not. */
+    /** Whether this operation stops and starts nodes. If so, a concurrent fault must not stop any. */
     final boolean controlsProcesses;
 
     Operation(boolean controlsProcesses) {
