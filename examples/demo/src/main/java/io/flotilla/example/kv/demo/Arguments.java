@@ -3,7 +3,7 @@ package io.flotilla.example.kv.demo;
 import java.util.List;
 import picocli.CommandLine;
 
-/** Parses and checks the options of a driver. A mistake is an {@link IllegalArgumentException}. */
+/** Parses and checks the options of a driver. Invalid options cause an {@link IllegalArgumentException}. */
 public final class Arguments {
     private Arguments() {}
 

@@ -50,7 +50,7 @@ final class Cluster {
     }
 
     /** The node that leads most groups, as the first node sees it. */
-    NodeProcess busiest() throws IOException {
+    NodeProcess nodeWithMostLeaders() throws IOException {
         int[] led = new int[NODES + 1];
         try (NodeClient client = new NodeClient(nodes.get(0).httpPort())) {
             Matcher leaders = LEADER.matcher(client.get("/raft/info", true).text());
@@ -79,7 +79,7 @@ final class Cluster {
     }
 
     /** Writes {@code nodes.json}, with the addresses and the restart command of each node. */
-    Path describe() throws IOException {
+    Path writeNodesJson() throws IOException {
         List<Map<String, Object>> all = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
             NodeProcess node = nodes.get(i);

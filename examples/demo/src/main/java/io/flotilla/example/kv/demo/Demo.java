@@ -96,7 +96,7 @@ public final class Demo {
         long begin = System.nanoTime();
         load.start();
         awaitAcked(load, records.count() / 3, begin);
-        NodeProcess victim = cluster.busiest();
+        NodeProcess victim = cluster.nodeWithMostLeaders();
         print("Killing node " + victim.id() + " (process " + victim.pid() + "), which leads groups, with SIGKILL.");
         victim.kill();
         load.onKill();
@@ -133,7 +133,7 @@ public final class Demo {
             long now = System.nanoTime();
             if (now - lastNs > REPORT_NS) {
                 lastNs = now;
-                print("  " + verification.read() + " read");
+                print("  " + verification.checkedCount() + " read");
             }
         }
     }
@@ -155,12 +155,13 @@ public final class Demo {
             Verification verification = new Verification(records, node);
             verification.start(options.clients);
             awaitRead(verification);
-            lost = Math.max(lost, verification.wrong());
-            if (verification.wrong() + verification.unread() == 0 && verification.correct() == records.count()) {
+            lost = Math.max(lost, verification.wrongCount());
+            if (verification.wrongCount() + verification.timedOutCount() == 0
+                    && verification.correctCount() == records.count()) {
                 verified++;
             } else {
-                print("  node " + node.id() + ": " + verification.wrong() + " keys are missing or wrong, "
-                        + verification.unread() + " could not be read");
+                print("  node " + node.id() + ": " + verification.wrongCount() + " keys are missing or wrong, "
+                        + verification.timedOutCount() + " could not be read");
             }
         }
         Map<String, Object> figures = new LinkedHashMap<>();
@@ -206,7 +207,7 @@ public final class Demo {
         if (!cluster.thriftPorts().isEmpty()) {
             print("Thrift is served on the ports " + cluster.thriftPorts());
         }
-        print("Process ids and restart commands: " + cluster.describe());
+        print("Process ids and restart commands: " + cluster.writeNodesJson());
         StringBuilder pids = new StringBuilder();
         cluster.nodes().forEach(node -> pids.append(' ').append(node.pid()));
         print("To stop and clean up: kill" + pids + "; rm -r " + directory);

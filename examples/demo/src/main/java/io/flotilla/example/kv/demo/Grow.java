@@ -19,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
 public final class Grow {
     private static final int GROUPS = 6;
 
-    /** Few, so that a starting node gets enough CPU on two cores. */
+    /** Kept low, so that a starting node gets enough CPU on two cores. */
     private static final int CLIENTS = 4;
 
     private static final int MAX_RECORDS = 10_000_000;
@@ -27,7 +27,7 @@ public final class Grow {
     private static final long STEP_SECONDS = 120;
     private static final long POLL_NS = 50_000_000;
 
-    /** Writes that are acknowledged before the next step, so that each step happens under load. */
+    /** The number of writes that must be acknowledged between steps, so that each step happens under load. */
     private static final int WRITES_BETWEEN = 300;
 
     private final Path directory;
@@ -88,16 +88,16 @@ public final class Grow {
         long begin = System.nanoTime();
         fourth.start();
         fourth.awaitReady(STEP_SECONDS);
-        done("join_ms", begin);
+        printStepDone("join_ms", begin);
         awaitWrites(load);
 
         List<NodeProcess> stay = new ArrayList<>(cluster.nodes());
-        NodeProcess leader = cluster.busiest();
+        NodeProcess leader = cluster.nodeWithMostLeaders();
         stay.remove(leader);
         print("Removing node " + leader.id() + ", which leads some groups.");
         begin = System.nanoTime();
         remove(leader, fourth);
-        done("remove_ms", begin);
+        printStepDone("remove_ms", begin);
         leader.end();
         awaitWrites(load);
 
@@ -109,7 +109,7 @@ public final class Grow {
         NodeProcess again = joining(lost.id(), lost.httpPort(), lost.raftPort(), fourth);
         again.start();
         again.awaitReady(STEP_SECONDS);
-        done("replace_ms", begin);
+        printStepDone("replace_ms", begin);
         awaitWrites(load);
 
         stay.add(fourth);
@@ -117,7 +117,7 @@ public final class Grow {
         return report(load, stay);
     }
 
-    private void done(String step, long begin) {
+    private void printStepDone(String step, long begin) {
         long ms = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
         figures.put(step, ms);
         print("  done after " + ms + " ms");
@@ -127,13 +127,13 @@ public final class Grow {
     private static void remove(NodeProcess leaving, NodeProcess member) throws IOException {
         long begin = System.nanoTime();
         NodeClient client = new NodeClient(member.httpPort());
-        NodeClient.Reply reply = client.once("DELETE", "/raft/del?host=" + leaving.id());
+        NodeClient.Reply reply = client.sendAndClose("DELETE", "/raft/del?host=" + leaving.id());
         while (reply.status() != 200) {
             if (System.nanoTime() - begin > TimeUnit.SECONDS.toNanos(STEP_SECONDS)) {
                 throw new IOException("node " + leaving.id() + " could not be removed: " + reply.text());
             }
             LockSupport.parkNanos(POLL_NS);
-            reply = client.once("DELETE", "/raft/del?host=" + leaving.id());
+            reply = client.sendAndClose("DELETE", "/raft/del?host=" + leaving.id());
         }
     }
 
@@ -162,9 +162,9 @@ public final class Grow {
             while (!verification.isDone()) {
                 LockSupport.parkNanos(POLL_NS);
             }
-            print("  " + member.id() + ": " + verification.correct() + " correct, " + verification.wrong() + " wrong, "
-                    + verification.unread() + " unreadable");
-            lost += written.count() - verification.correct();
+            print("  " + member.id() + ": " + verification.correctCount() + " correct, " + verification.wrongCount()
+                    + " wrong, " + verification.timedOutCount() + " unreadable");
+            lost += written.count() - verification.correctCount();
         }
         Map<String, Long> line = new LinkedHashMap<>();
         line.put("acked", (long) load.acked());

@@ -62,7 +62,7 @@ final class Load {
     }
 
     /** Limits the clients to this many writes a second in total. Call it before {@link #start}. */
-    Load paced(int perSecond) {
+    Load withRateLimit(int perSecond) {
         intervalNs = TimeUnit.SECONDS.toNanos(threads.size()) / perSecond;
         return this;
     }
@@ -106,12 +106,12 @@ final class Load {
         return acked.get();
     }
 
-    /** Records that could not be written in time. */
+    /** The number of records that could not be written in time. */
     int failed() {
         return failed.get();
     }
 
-    /** Writes that had to be sent again. */
+    /** The number of writes that had to be sent again. */
     int retried() {
         return retried.get();
     }
@@ -138,7 +138,7 @@ final class Load {
         List<NodeClient> connections = new ArrayList<>();
         nodes.forEach(node -> connections.add(new NodeClient(node.httpPort())));
         int at = client % nodes.size();
-        for (int number = take(); number < records.count(); number = take()) {
+        for (int number = nextRecordNumber(); number < records.count(); number = nextRecordNumber()) {
             long dueNs = System.nanoTime() + intervalNs;
             at = write(number, connections, at);
             LockSupport.parkNanos(dueNs - System.nanoTime());
@@ -146,7 +146,7 @@ final class Load {
         connections.forEach(NodeClient::close);
     }
 
-    private int take() {
+    private int nextRecordNumber() {
         return ended ? records.count() : next.getAndIncrement();
     }
 

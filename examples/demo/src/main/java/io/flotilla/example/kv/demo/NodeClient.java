@@ -39,7 +39,7 @@ public final class NodeClient implements AutoCloseable {
     private InputStream in = InputStream.nullInputStream();
 
     /** An HTTP response. */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     public record Reply(int status, byte[] body) {
         public String text() {
             return new String(body, java.nio.charset.StandardCharsets.UTF_8);
@@ -100,7 +100,7 @@ public final class NodeClient implements AutoCloseable {
         }
     }
 
-    /** Returns the sum of the series in /metrics that start with a text. */
+    /** Returns the sum of the series in /metrics that have the prefix {@code start}. */
     double metric(String start) throws IOException {
         return get("/metrics", false)
                 .text()
@@ -135,7 +135,7 @@ public final class NodeClient implements AutoCloseable {
     }
 
     /** Sends a request without a body, and closes the connection. */
-    Reply once(String method, String target) throws IOException {
+    Reply sendAndClose(String method, String target) throws IOException {
         try {
             return request(method, target, new byte[0]);
         } finally {
@@ -158,7 +158,7 @@ public final class NodeClient implements AutoCloseable {
 
     private Reply request(String method, String target, byte[] body) throws IOException {
         try {
-            Socket connected = connected();
+            Socket connected = connectIfNeeded();
             ByteArrayOutputStream out = new ByteArrayOutputStream(body.length + 256);
             out.writeBytes((method + " " + target + " HTTP/1.1\r\nhost: 127.0.0.1\r\n").getBytes(ISO_8859_1));
             if (body.length > 0) {
@@ -169,14 +169,14 @@ public final class NodeClient implements AutoCloseable {
             out.writeBytes(new byte[] {'\r', '\n'});
             out.writeBytes(body);
             out.writeTo(connected.getOutputStream());
-            return reply();
+            return readReply();
         } catch (IOException | RuntimeException e) {
             close();
             throw e instanceof IOException io ? io : new IOException("malformed HTTP response: " + e, e);
         }
     }
 
-    private Socket connected() throws IOException {
+    private Socket connectIfNeeded() throws IOException {
         Socket open = socket;
         if (open == null) {
             open = new Socket();
@@ -189,11 +189,11 @@ public final class NodeClient implements AutoCloseable {
         return open;
     }
 
-    private Reply reply() throws IOException {
-        String status = line();
+    private Reply readReply() throws IOException {
+        String status = readLine();
         int length = 0;
         boolean last = false;
-        for (String line = line(); !line.isEmpty(); line = line()) {
+        for (String line = readLine(); !line.isEmpty(); line = readLine()) {
             String header = line.toLowerCase(Locale.ROOT);
             if (header.startsWith("content-length:")) {
                 length = Integer.parseInt(
@@ -212,7 +212,7 @@ public final class NodeClient implements AutoCloseable {
         return new Reply(Integer.parseInt(status.split(" ", 3)[1]), body);
     }
 
-    private String line() throws IOException {
+    private String readLine() throws IOException {
         StringBuilder line = new StringBuilder();
         for (int b = in.read(); b != '\n'; b = in.read()) {
             if (b < 0) {
@@ -225,7 +225,7 @@ public final class NodeClient implements AutoCloseable {
         return line.toString();
     }
 
-    /** {@code val=} and the value, percent-encoded. */
+    /** Builds a form body: {@code val=} followed by the percent-encoded value. */
     static byte[] form(byte[] value) {
         byte[] form = new byte[PREFIX.length + 3 * value.length];
         System.arraycopy(PREFIX, 0, form, 0, PREFIX.length);

@@ -63,7 +63,7 @@ public final class NodeProcess {
             }
         }
         command.addAll(JVM_FLAGS);
-        // Native libraries that a SIGKILL leaves unpacked are then deleted with the directory.
+        // Unpack native libraries inside the run's directory, so that they are deleted with it even after a SIGKILL.
         temporary = directory.resolve("tmp");
         command.addAll(List.of("-Djava.io.tmpdir=" + temporary, "-cp", System.getProperty("java.class.path")));
         command.addAll(

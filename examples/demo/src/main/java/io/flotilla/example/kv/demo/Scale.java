@@ -47,7 +47,7 @@ public final class Scale {
         }
         admin = new NodeClient(ports.get(0));
         load = new Load(new GeneratedRecords(10_000_000, SEED), nodes.subList(0, 3), GROUPS, CLIENTS)
-                .paced(WRITES_PER_SECOND);
+                .withRateLimit(WRITES_PER_SECOND);
     }
 
     /** @param arguments the parent of this run's directory */
@@ -72,17 +72,17 @@ public final class Scale {
         start(nodes.subList(0, 3));
         load.start();
         Thread.sleep(STEADY.toMillis()); // warm-up
-        stage("three nodes", nodes.subList(0, 3), true);
+        finishStage("three nodes", nodes.subList(0, 3), true);
         // Moves wait until the JVMs have started, so that their effect on latency is measured alone.
         admin.configure("\"balancing\":{\"maxMoves\":0}");
         start(nodes.subList(3, 6));
         Thread.sleep(STEADY.toMillis());
         admin.configure("\"balancing\":{\"maxMoves\":16,\"replaceAfter\":\"5s\"}");
-        stage("six nodes", nodes, true);
+        finishStage("six nodes", nodes, true);
         nodes.get(5).end();
-        stage("n6 killed and rebuilt", nodes.subList(0, 5), false);
+        finishStage("n6 killed and rebuilt", nodes.subList(0, 5), false);
         admin.configure("\"nodes\":{\"n1\":{},\"n2\":{},\"n3\":{}}");
-        stage("three nodes again", nodes.subList(0, 3), false);
+        finishStage("three nodes again", nodes.subList(0, 3), false);
         nodes.subList(3, 5).forEach(NodeProcess::end);
         return verify();
     }
@@ -97,7 +97,7 @@ public final class Scale {
     }
 
     /** Waits until these nodes share all replicas and leaders evenly, and records the result. */
-    private void stage(String name, List<NodeProcess> holders, boolean measured)
+    private void finishStage(String name, List<NodeProcess> holders, boolean measured)
             throws IOException, InterruptedException {
         long startNs = System.nanoTime();
         load.latencyUs().reset();
@@ -148,7 +148,7 @@ public final class Scale {
         return new TreeMap<>(status.nodes().stream().collect(Collectors.toMap(ClusterStatus.Node::id, count)));
     }
 
-    /** Means over the nodes, per acknowledged write. */
+    /** Measures the steady state. Byte counts are averaged over the nodes and divided by the acknowledged writes. */
     private void measure(Map<String, Object> stage, List<NodeProcess> holders)
             throws IOException, InterruptedException {
         double logBefore = mean(holders, "flotilla_log_written_bytes_total");
@@ -186,7 +186,7 @@ public final class Scale {
         while (!verification.isDone()) {
             Thread.sleep(50);
         }
-        int lost = written.count() - verification.correct();
+        int lost = written.count() - verification.correctCount();
         int errors = load.retried() + load.failed();
         Map<String, Object> line = new LinkedHashMap<>();
         line.put("acked", load.acked());

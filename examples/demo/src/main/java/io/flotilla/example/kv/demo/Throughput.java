@@ -56,21 +56,21 @@ public final class Throughput {
         }
         Throughput run = new Throughput(cluster);
         if (arguments[1].equals("writes")) {
-            run.writes();
+            run.measureWrites();
         } else {
-            run.scans(0, 200_000);
-            run.scans(200_000, 2_000_000);
+            run.measureScans(0, 200_000);
+            run.measureScans(200_000, 2_000_000);
         }
         run.line.put("errors", run.errors.sum());
         System.out.println(Json.write(run.line));
     }
 
-    private void writes() throws InterruptedException {
+    private void measureWrites() throws InterruptedException {
         running = true;
         AtomicLong next = new AtomicLong();
-        List<Thread> clients =
-                batches(() -> running ? next.getAndAdd(BATCH) % ((long) BATCH_CLIENTS * KEYS_PER_CLIENT) : -1);
-        line.put("batched_puts_per_s", rate());
+        List<Thread> clients = startBatchClients(
+                () -> running ? next.getAndAdd(BATCH) % ((long) BATCH_CLIENTS * KEYS_PER_CLIENT) : -1);
+        line.put("batched_puts_per_s", measureRate());
         for (Thread thread : clients) {
             thread.join();
         }
@@ -81,7 +81,7 @@ public final class Throughput {
             for (int slot = 0; slot < IN_FLIGHT; slot++) {
                 put(client, slot, 0, value);
             }
-            line.put("client_puts_per_s", rate());
+            line.put("client_puts_per_s", measureRate());
         }
     }
 
@@ -95,7 +95,7 @@ public final class Throughput {
                 });
     }
 
-    private long rate() throws InterruptedException {
+    private long measureRate() throws InterruptedException {
         Thread.sleep(WARM_UP.toMillis());
         long before = done.sum();
         Thread.sleep(MEASURED.toMillis());
@@ -103,8 +103,8 @@ public final class Throughput {
         return (done.sum() - before) / MEASURED.toSeconds();
     }
 
-    /** Starts clients that write batches of consecutive keys, until {@code firstKey} is negative. */
-    private List<Thread> batches(LongSupplier firstKey) {
+    /** Starts clients that write batches of consecutive keys, until {@code firstKey} returns a negative number. */
+    private List<Thread> startBatchClients(LongSupplier firstKey) {
         List<Thread> threads = IntStream.range(0, BATCH_CLIENTS)
                 .mapToObj(i -> new Thread(() -> {
                     try (NodeClient client = new NodeClient(
@@ -135,15 +135,15 @@ public final class Throughput {
         return "k" + (100_000_000 + number);
     }
 
-    private void scans(int from, int keys) throws IOException, InterruptedException {
+    private void measureScans(int from, int keys) throws IOException, InterruptedException {
         AtomicLong next = new AtomicLong(from);
-        for (Thread thread : batches(() -> {
+        for (Thread thread : startBatchClients(() -> {
             long first = next.getAndAdd(BATCH);
             return first < keys ? first : -1;
         })) {
             thread.join();
         }
-        Thread.sleep(WARM_UP.toMillis()); // until the state is flushed
+        Thread.sleep(WARM_UP.toMillis()); // waits for the state to be flushed
         NodeProcess node = cluster.nodes().get(0);
         Random random = new Random(keys);
         Histogram pagesUs = new Histogram(3);

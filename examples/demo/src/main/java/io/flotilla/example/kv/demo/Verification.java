@@ -41,22 +41,22 @@ final class Verification {
     }
 
     /** Returns the number of keys checked so far. */
-    int read() {
+    int checkedCount() {
         return correct.get() + wrong.get() + unread.get();
     }
 
     /** Returns the number of keys with the expected value. */
-    int correct() {
+    int correctCount() {
         return correct.get();
     }
 
     /** Returns the number of keys that are missing or have a wrong value. */
-    int wrong() {
+    int wrongCount() {
         return wrong.get();
     }
 
     /** Returns the number of keys whose read timed out. */
-    int unread() {
+    int timedOutCount() {
         return unread.get();
     }
 

@@ -86,14 +86,14 @@ class DemoTest {
     void thriftIsServedByEachNodeWhenItIsAskedForAndNotOtherwise() throws IOException {
         DemoOptions asked = DemoOptions.parse(List.of("--keep", "--thrift"));
         Cluster cluster = new Cluster(directory, 1, asked.thrift);
-        String described = Files.readString(cluster.describe());
+        String described = Files.readString(cluster.writeNodesJson());
 
         assertThat(cluster.thriftPorts())
                 .hasSize(3)
                 .allSatisfy(port -> assertThat(described)
                         .contains("\"thrift\":\"127.0.0.1:" + port + "\"", "\"--thrift.port=" + port + "\""));
         boolean otherwise = DemoOptions.parse(List.of("--keep")).thrift;
-        assertThat(Files.readString(new Cluster(directory, 1, otherwise).describe()))
+        assertThat(Files.readString(new Cluster(directory, 1, otherwise).writeNodesJson()))
                 .doesNotContain("\"thrift\":", "--thrift.port");
     }
 
