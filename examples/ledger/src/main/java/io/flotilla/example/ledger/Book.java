@@ -45,7 +45,7 @@ public final class Book extends TypedStateMachine<Transfer, Integer, Statement> 
 
     @Override
     protected Statement apply(Transfer transfer, long index) {
-        // A bad transfer gets a result. An exception would quarantine every replica.
+        // A bad transfer is rejected through its result. An exception would quarantine every replica.
         if (!exists(transfer.from()) || !exists(transfer.to()) || transfer.from() == transfer.to()) {
             return Statement.REJECTED;
         }

@@ -100,7 +100,7 @@ public final class LedgerDemo implements AutoCloseable {
         List<Long> books = LongStream.range(nextBook, nextBook + count).boxed().toList();
         nextBook += count;
         inParallel(books, book -> {
-            List<String> members = place(book);
+            List<String> members = chooseHosts(book);
             hosts.get(members.get(0)).call("create", book, String.join(" ", members));
             clients.add(book);
         });
@@ -111,7 +111,7 @@ public final class LedgerDemo implements AutoCloseable {
         Collections.shuffle(books);
         create(CHURN);
         inParallel(books.subList(0, CHURN), book -> {
-            String members = String.join(" ", place(book));
+            String members = String.join(" ", chooseHosts(book));
             Hosts.retry(() -> hosts.any().call("move", book, members));
         });
         List<Long> closed = books.subList(CHURN, 2 * CHURN);
@@ -122,7 +122,7 @@ public final class LedgerDemo implements AutoCloseable {
     }
 
     /** Chooses running hosts for a book, at least one of them new. */
-    private List<String> place(long book) {
+    private List<String> chooseHosts(long book) {
         List<String> ids = new ArrayList<>(hosts.ids());
         List<String> members;
         do {
