@@ -86,7 +86,7 @@ final class AttributeJson {
         if (value.isJsonPrimitive() && value.getAsJsonPrimitive().isString()) {
             return value.getAsString();
         }
-        throw new IllegalArgumentException(name + " must be a string, not " + brief(value));
+        throw new IllegalArgumentException(name + " must be a string, not " + abbreviate(value));
     }
 
     private static BigInteger number(String name, JsonElement value, BigInteger lowest, BigInteger highest) {
@@ -101,10 +101,10 @@ final class AttributeJson {
             }
         }
         throw new IllegalArgumentException(
-                name + " must be a whole number within " + lowest + ".." + highest + ", not " + brief(value));
+                name + " must be a whole number within " + lowest + ".." + highest + ", not " + abbreviate(value));
     }
 
-    private static String brief(JsonElement value) {
+    private static String abbreviate(JsonElement value) {
         String text = value.toString();
         return text.length() <= MAX_QUOTED ? text : text.substring(0, MAX_QUOTED) + "…";
     }

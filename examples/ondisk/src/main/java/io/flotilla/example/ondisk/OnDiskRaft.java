@@ -61,7 +61,7 @@ public final class OnDiskRaft implements AutoCloseable {
      * Stores an attribute.
      *
      * @throws IllegalArgumentException if it is invalid
-     * @throws FlotillaException with the outcome, if the write fails
+     * @throws io.flotilla.FlotillaException with the outcome, if the write fails
      */
     public void upsert(RaftAttribute attribute) {
         write(AttributeMachine.UPSERT, attribute, ThriftBytes.encode(attribute));

@@ -49,7 +49,7 @@ public final class DiskMap implements AutoCloseable {
     /** Buffered changes above this size trigger a sync. It also bounds each transaction that loads a snapshot. */
     private static final long MAX_PENDING_BYTES = 16L << 20;
 
-    /** This reserves only address space. */
+    /** The size of the memory map, which reserves only address space. */
     private static final long MAP_BYTES = 64L << 30;
 
     private static final int MAX_READERS = 512;
@@ -64,10 +64,13 @@ public final class DiskMap implements AutoCloseable {
     private final Path directory;
     private final Env<ByteBuffer> env;
 
-    /** One holds the state; the other is empty, or is being filled from a snapshot. */
+    /** Two databases. One holds the state; the other is empty, or is being filled from a snapshot. */
     private final List<Dbi<ByteBuffer>> slots;
 
-    /** One record: the number of the slot that holds the state (1 byte), and the index of the last command in it (8). */
+    /**
+     * A database with one record: the number of the slot that holds the state (1 byte), and the applied index (8
+     * bytes).
+     */
     private final Dbi<ByteBuffer> head;
 
     /** Buffered changes; an empty value marks a deletion. */
@@ -102,8 +105,8 @@ public final class DiskMap implements AutoCloseable {
         slots = List.of(env.openDbi("a", DbiFlags.MDB_CREATE), env.openDbi("b", DbiFlags.MDB_CREATE));
         head = env.openDbi("head", DbiFlags.MDB_CREATE);
         try (Txn<ByteBuffer> txn = env.txnWrite()) {
-            Head found = head(txn);
-            slots.get(1 - found.slot()).drop(txn); // a partly loaded snapshot
+            Head found = readHead(txn);
+            slots.get(1 - found.slot()).drop(txn); // discards any partly loaded snapshot
             appliedIndex = found.appliedIndex();
             writtenIndex = appliedIndex;
             txn.commit();
@@ -133,12 +136,12 @@ public final class DiskMap implements AutoCloseable {
         }
     }
 
-    /** Index of the last command whose changes are here; 0 when there is none. */
+    /** The index of the last command applied to this map; 0 if there is none. */
     public long appliedIndex() {
         return appliedIndex;
     }
 
-    /** Whether enough is pending that {@link #applied} may soon write to disk. Any thread. */
+    /** Whether enough is pending that {@link #applied} may soon write to disk. Thread safe. */
     public boolean isNearlyFull() {
         return pendingBytes.get() > MAX_PENDING_BYTES / 2;
     }
@@ -160,7 +163,7 @@ public final class DiskMap implements AutoCloseable {
                 return waiting.orElse(null);
             }
             try (Txn<ByteBuffer> txn = env.txnRead()) {
-                ByteBuffer found = slots.get(head(txn).slot()).get(txn, direct(key));
+                ByteBuffer found = slots.get(readHead(txn).slot()).get(txn, toDirectBuffer(key));
                 return found == null ? null : bytes(found);
             }
         } finally {
@@ -195,7 +198,8 @@ public final class DiskMap implements AutoCloseable {
             try {
                 sync();
             } catch (StorageFullException e) {
-                // The log shares the full disk, so it accepts no more commands either. The engine retries the sync.
+                // The buffer cannot keep growing: the log is on the same full disk, and accepts no more commands. The
+                // engine retries the sync.
                 return;
             }
         }
@@ -211,7 +215,7 @@ public final class DiskMap implements AutoCloseable {
             return;
         }
         try (Txn<ByteBuffer> txn = env.txnWrite()) {
-            Head now = new Head(head(txn).slot(), appliedIndex);
+            Head now = new Head(readHead(txn).slot(), appliedIndex);
             pending.forEach(
                     (key, value) -> write(txn, slots.get(now.slot()), bytes(key.duplicate()), value.orElse(null)));
             write(txn, now);
@@ -245,7 +249,7 @@ public final class DiskMap implements AutoCloseable {
     public void save(Snapshot snapshot, OutputStream out, StopSignal stop) throws Exception {
         DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out));
         try (Txn<ByteBuffer> txn = snapshot.txn) {
-            Head then = head(txn);
+            Head then = readHead(txn);
             data.writeLong(then.appliedIndex());
             try (Cursor<ByteBuffer> cursor = slots.get(then.slot()).openCursor(txn)) {
                 for (boolean more = cursor.seek(SeekOp.MDB_FIRST); more; more = cursor.seek(SeekOp.MDB_NEXT)) {
@@ -267,14 +271,14 @@ public final class DiskMap implements AutoCloseable {
         long index = data.readLong();
         int previous;
         try (Txn<ByteBuffer> txn = env.txnWrite()) {
-            previous = head(txn).slot();
+            previous = readHead(txn).slot();
             slots.get(1 - previous).drop(txn);
             txn.commit();
         }
         boolean more = true;
         while (more) {
             try (Txn<ByteBuffer> txn = env.txnWrite()) {
-                more = copySome(data, txn, slots.get(1 - previous), stop);
+                more = copyBatch(data, txn, slots.get(1 - previous), stop);
                 txn.commit();
             }
         }
@@ -290,7 +294,7 @@ public final class DiskMap implements AutoCloseable {
     }
 
     /** Copies pairs in one transaction. Returns false at the end of the stream. */
-    private static boolean copySome(DataInputStream data, Txn<ByteBuffer> txn, Dbi<ByteBuffer> slot, StopSignal stop)
+    private static boolean copyBatch(DataInputStream data, Txn<ByteBuffer> txn, Dbi<ByteBuffer> slot, StopSignal stop)
             throws Exception {
         for (long copied = 0; copied < MAX_PENDING_BYTES; ) {
             stop.throwIfStopped();
@@ -322,8 +326,8 @@ public final class DiskMap implements AutoCloseable {
         }
     }
 
-    private Head head(Txn<ByteBuffer> txn) {
-        ByteBuffer found = head.get(txn, direct(new byte[1]));
+    private Head readHead(Txn<ByteBuffer> txn) {
+        ByteBuffer found = head.get(txn, toDirectBuffer(new byte[1]));
         if (found == null) {
             return new Head(0, 0);
         }
@@ -339,16 +343,16 @@ public final class DiskMap implements AutoCloseable {
 
     private static void write(Txn<ByteBuffer> txn, Dbi<ByteBuffer> slot, byte[] key, byte @Nullable [] value) {
         if (value == null) {
-            slot.delete(txn, direct(key));
+            slot.delete(txn, toDirectBuffer(key));
         } else {
-            slot.reserve(txn, direct(key), value.length).put(value);
+            slot.reserve(txn, toDirectBuffer(key), value.length).put(value);
         }
     }
 
     private boolean isFull(LmdbException failure) {
         return failure instanceof Env.MapFullException
                 || (failure instanceof LmdbNativeException e && FULL_CODES.contains(e.getResultCode()))
-                || directory.toFile().getUsableSpace() < FULL_BELOW_BYTES; // after a short write
+                || directory.toFile().getUsableSpace() < FULL_BELOW_BYTES; // a full disk can cause a short write
     }
 
     private static void requireKey(byte[] key) {
@@ -357,7 +361,7 @@ public final class DiskMap implements AutoCloseable {
         }
     }
 
-    private static ByteBuffer direct(byte[] key) {
+    private static ByteBuffer toDirectBuffer(byte[] key) {
         return KEY.get().clear().put(key).flip();
     }
 

@@ -111,7 +111,8 @@ public final class DiskNode implements AutoCloseable {
                         settings.deployment(), name, settings.directory().resolve(name), LmdbLogDb.factory(), transport)
                 .listenAddress(addresses.getOrDefault(name, ""))
                 .addresses(addresses)
-                .engine(EngineConfig.forThisMachine().withApplyWithStep(true)) // the state machines declare what blocks
+                // The state machines declare their blocking calls.
+                .engine(EngineConfig.forThisMachine().withApplyWithStep(true))
                 .build());
         try {
             for (long group : settings.groups()) {
@@ -136,7 +137,7 @@ public final class DiskNode implements AutoCloseable {
             boolean isInitialMember = host.info().groups().stream()
                     .anyMatch(info -> info.groupId() == group && info.replicaId() == replica.replicaId());
             if (isInitialMember) {
-                throw e; // it was not removed: the settings contradict the record
+                throw e; // the replica was not removed: the settings conflict with its stored record
             }
         }
     }

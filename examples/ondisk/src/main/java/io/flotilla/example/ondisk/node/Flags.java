@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Flags in the style of Go: {@code -name value} or {@code -name=value}, with one or two dashes. A mistake is an
+ * Flags in the style of Go: {@code -name value} or {@code -name=value}, with one or two dashes. Invalid flags cause an
  * {@link IllegalArgumentException}.
  */
 public final class Flags {

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The query parameters and body of a request. Invalid input throws an {@link HttpFailure} with status 400. */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record HttpRequest(Map<String, String> parameters, byte[] body) {
     static HttpRequest of(@Nullable String rawQuery, byte[] body) {
         Map<String, String> parameters = new HashMap<>();

@@ -136,7 +136,9 @@ final class Members {
         }
     }
 
-    /** An addition would wait behind a pending one whose node never starts. */
+    /**
+     * Rejects an addition while a change is pending. It could otherwise wait forever behind a node that never starts.
+     */
     private static void refuseWhileChanging(Collection<Membership> now) {
         TreeSet<String> others = new TreeSet<>();
         for (Membership membership : now) {

@@ -16,7 +16,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Concurrently adds 0 to 9 to one counter, rotating through the nodes, and then reads it. It grows by 45. */
+/**
+ * Concurrently adds each number from 0 to 9 to one counter, rotating through the nodes, and then reads the counter. It
+ * grows by 45.
+ */
 public final class CounterClient {
     private static final int ADDITIONS = 10;
     private static final String COUNTER = "key=simple_4&hashKey=123";

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class CounterMachine implements OnDiskStateMachine<DiskMap.Snapshot> {
     private static final Gson JSON = new Gson();
 
-    /** Key to decimal text. */
+    /** Maps each key to its count, as decimal text. */
     private final DiskMap counters;
 
     /** A JSON command that adds the unsigned {@code val} to the counter {@code key}. */

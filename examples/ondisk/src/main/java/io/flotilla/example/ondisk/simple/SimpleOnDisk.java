@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A node of the counters, with its HTTP routes. */
+/** A node of the counter service, with its HTTP routes. */
 public final class SimpleOnDisk implements AutoCloseable {
     private static final String USAGE = """
             -node N -port N [-dir ./raftdata-simpleondisk] [-ip 127.0.0.1] [-base-raft-port 34000] [-insecure false]

@@ -32,35 +32,42 @@ public final class Comparison {
                 throw new IllegalArgumentException(ARGUMENTS + " arguments are needed, not " + all.size());
             }
             System.out.println("| | mraft | here |\n| --- | ---: | ---: |");
-            plain(all.get(1));
-            raft(all.subList(2, all.size()));
-            Histogram flushes = flushes(Path.of(all.get(0)));
-            row("fsync of " + FLUSHED_BYTES + " bytes, median", "11,370 µs", flushes.getValueAtPercentile(50) / 1e3);
+            measurePlain(all.get(1));
+            measureRaft(all.subList(2, all.size()));
+            Histogram flushes = measureFsyncs(Path.of(all.get(0)));
+            printRow(
+                    "fsync of " + FLUSHED_BYTES + " bytes, median",
+                    "11,370 µs",
+                    flushes.getValueAtPercentile(50) / 1e3);
         });
     }
 
-    /** mraft's figures are for the requests of one connection; these are for all of them. */
-    private static void plain(String server) throws IOException, InterruptedException {
+    /**
+     * Measures the baseline without Raft. mraft divides the time by one connection's requests; this method divides by
+     * all requests.
+     */
+    private static void measurePlain(String server) throws IOException, InterruptedException {
         PlainClient.run(server, new Load(1, 1, 20 * REQUESTS)); // warms both sides up
-        plain(server, new Load(1, 1, REQUESTS), 99.3);
-        plain(server, new Load(5, 5, REQUESTS), 2062.8);
-        plain(server, new Load(10, 1, REQUESTS), 812.8);
-        plain(server, new Load(10, 4, REQUESTS), 3441.0);
+        measurePlain(server, new Load(1, 1, REQUESTS), 99.3);
+        measurePlain(server, new Load(5, 5, REQUESTS), 2062.8);
+        measurePlain(server, new Load(10, 1, REQUESTS), 812.8);
+        measurePlain(server, new Load(10, 4, REQUESTS), 3441.0);
     }
 
-    private static void plain(String server, Load load, double published) throws IOException, InterruptedException {
+    private static void measurePlain(String server, Load load, double published)
+            throws IOException, InterruptedException {
         double[] microseconds = new double[RUNS];
         for (int i = 0; i < RUNS; i++) {
             microseconds[i] = PlainClient.run(server, load);
         }
         java.util.Arrays.sort(microseconds);
-        row(
+        printRow(
                 "plain, " + load.threads() + " × " + load.connections() + " connections: time per request",
                 microseconds(published / load.threads() / load.connections()),
                 microseconds[RUNS / 2]);
     }
 
-    private static void raft(List<String> servers) throws IOException, InterruptedException {
+    private static void measureRaft(List<String> servers) throws IOException, InterruptedException {
         Load load = new Load(6, 1, REQUESTS);
         RaftClient.run(servers, load, 0);
         Histogram times = new Histogram(3);
@@ -77,16 +84,16 @@ public final class Comparison {
                 "| Raft, 6 connections: writes per second | 970 | %,.0f |%n",
                 RUNS * load.total() / (ns / 1e9));
         System.out.printf(Locale.ROOT, "| errors | 0 | %d |%n", errors);
-        row("a write: lowest", "663 µs", times.getMinValue() / 1e3);
-        row("mean", "6,183 µs", times.getMean() / 1e3);
-        row("75th percentile", "3,939 µs", times.getValueAtPercentile(75) / 1e3);
-        row("90th", "5,404 µs", times.getValueAtPercentile(90) / 1e3);
-        row("95th", "11,294 µs", times.getValueAtPercentile(95) / 1e3);
-        row("99th", "93,240 µs", times.getValueAtPercentile(99) / 1e3);
-        row("highest", "203,700 µs", times.getMaxValue() / 1e3);
+        printRow("a write: lowest", "663 µs", times.getMinValue() / 1e3);
+        printRow("mean", "6,183 µs", times.getMean() / 1e3);
+        printRow("75th percentile", "3,939 µs", times.getValueAtPercentile(75) / 1e3);
+        printRow("90th", "5,404 µs", times.getValueAtPercentile(90) / 1e3);
+        printRow("95th", "11,294 µs", times.getValueAtPercentile(95) / 1e3);
+        printRow("99th", "93,240 µs", times.getValueAtPercentile(99) / 1e3);
+        printRow("highest", "203,700 µs", times.getMaxValue() / 1e3);
     }
 
-    private static void row(String what, String published, double microseconds) {
+    private static void printRow(String what, String published, double microseconds) {
         System.out.println("| " + what + " | " + published + " | " + microseconds(microseconds) + " |");
     }
 
@@ -95,7 +102,7 @@ public final class Comparison {
     }
 
     /** Measures overwriting and syncing one block of a file, in nanoseconds. */
-    private static Histogram flushes(Path directory) throws IOException {
+    private static Histogram measureFsyncs(Path directory) throws IOException {
         Path file = directory.resolve("flushes");
         Histogram times = new Histogram(3);
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

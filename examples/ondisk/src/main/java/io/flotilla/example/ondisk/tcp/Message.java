@@ -9,7 +9,7 @@ import java.nio.ByteOrder;
  * The content of a frame between the Raft client and server: {@code [length u32 little-endian][command][payload]}. A
  * response's payload starts with {@code '1'}, or with {@code '0'} and a reason.
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 record Message(String command, byte[] payload) {
     static final char OK = '1';
     static final char FAILED = '0';

@@ -54,7 +54,7 @@ final class TcpServer implements AutoCloseable {
             throw new IOException("cannot listen on port " + port + ": " + e.getMessage(), e);
         }
         start("tcp-accept", this::accept);
-        start("tcp-deadlines", this::closeLate);
+        start("tcp-deadlines", this::closeTimedOut);
         LOG.info("listening on 127.0.0.1:{}", port());
     }
 
@@ -87,9 +87,9 @@ final class TcpServer implements AutoCloseable {
         }
     }
 
-    private void closeLate() {
+    private void closeTimedOut() {
         while (!listening.isClosed()) {
-            connections.stream().filter(Connection::isLate).forEach(Connection::close);
+            connections.stream().filter(Connection::hasTimedOut).forEach(Connection::close);
             java.util.concurrent.locks.LockSupport.parkNanos(deadlineNs / 10);
         }
     }
@@ -126,13 +126,13 @@ final class TcpServer implements AutoCloseable {
             } catch (IOException e) {
                 LOG.info(
                         "closed a connection: {}",
-                        isLate() ? "timed out waiting for a complete frame" : e.getMessage());
+                        hasTimedOut() ? "timed out waiting for a complete frame" : e.getMessage());
             } finally {
                 connections.remove(this);
             }
         }
 
-        boolean isLate() {
+        boolean hasTimedOut() {
             long since = waitingSinceNs;
             return since != 0 && System.nanoTime() - since > deadlineNs;
         }
