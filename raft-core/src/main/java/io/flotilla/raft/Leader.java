@@ -449,9 +449,9 @@ final class Leader extends Role {
 
     /** Sends TimeoutNow once the transfer target has the whole log (thesis §3.10). */
     private void sendTimeoutNowIfReady() {
-        Progress target = raft().timeoutNowSent ? null : replication.progress(raft().transferTarget());
+        Progress target = raft().timeoutNowTerm == raft().term() ? null : replication.progress(raft().transferTarget());
         if (target != null && target.match() == log.lastIndex()) {
-            raft().timeoutNowSent = true;
+            raft().timeoutNowTerm = raft().term();
             lease.disable();
             raft().outbox()
                     .send(new TimeoutNow(

@@ -73,8 +73,8 @@ final class Raft {
     private long applyTo;
 
     private @Nullable Transfer transfer;
-    /** Whether TimeoutNow was sent for the current transfer. */
-    boolean timeoutNowSent;
+    /** The term in which TimeoutNow was sent for the current transfer, which can outlast a term; 0 if not sent. */
+    long timeoutNowTerm;
     /** The lowest match index of all members, as far as known. */
     private long matchedByAll;
 
@@ -319,7 +319,7 @@ final class Raft {
     }
 
     void beginTransfer(long target) {
-        timeoutNowSent = false;
+        timeoutNowTerm = 0;
         transfer = new Transfer(target, nowNs + config.electionTimeoutNs());
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.chaos.ChaosRun;
 import io.flotilla.sim.run.Replay;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -35,6 +36,14 @@ class ProtocolProperties {
         Statistics.label("writes that replaced entries")
                 .collect(bucket(run.checks().truncations()));
         Statistics.label("reads served").collect(bucket(run.checks().readsServed()));
+    }
+
+    /** With this seed, a leader steps down and is elected again while its transfer is still pending. */
+    @Example
+    void reelectedLeaderSendsTimeoutNowAgain() {
+        ChaosRun run = new ChaosRun(7426719);
+        run.storm(STEPS);
+        assertThat(run.checks().leadersSeen()).isGreaterThan(1);
     }
 
     private static String bucket(long count) {
