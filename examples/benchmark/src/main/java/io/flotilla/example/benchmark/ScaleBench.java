@@ -92,19 +92,22 @@ public final class ScaleBench {
     private void firstStart() throws InterruptedException {
         try (Cluster cluster = open()) {
             line.put("first_leaders_ms", start(cluster, total()));
-            awaitAsleep(cluster);
+            awaitAsleep(cluster, total());
             line.put("heap_kb_per_replica", Meter.heapAfterCollection() / 1024.0 / total() / Target.REPLICAS);
             compareThroughput(cluster);
             line.put("asleep_write_p50_us", medianWriteUs(cluster));
             line.put("awake_write_p50_us", medianWriteUs(cluster));
-            awaitAsleep(cluster);
-            Meter before = Meter.read(directory);
-            Thread.sleep(SECONDS.toMillis(seconds));
-            Meter after = Meter.read(directory);
-            line.put(
-                    "idle_cpu_pct_of_one_core",
-                    100.0 * (after.cpuNanos() - before.cpuNanos()) / (after.nanos() - before.nanos()));
+            line.put("idle_cpu_pct_of_one_core", idleCpuPercent(cluster, total(), directory, seconds));
         }
+    }
+
+    /** Waits until all groups sleep, then measures the process's CPU use in percent of one core. */
+    static double idleCpuPercent(Cluster cluster, int groups, Path directory, int seconds) throws InterruptedException {
+        awaitAsleep(cluster, groups);
+        Meter before = Meter.read(directory);
+        Thread.sleep(SECONDS.toMillis(seconds));
+        Meter after = Meter.read(directory);
+        return 100.0 * (after.cpuNanos() - before.cpuNanos()) / (after.nanos() - before.nanos());
     }
 
     private void restartAndFail() throws InterruptedException {
@@ -112,7 +115,7 @@ public final class ScaleBench {
         try (Cluster cluster = open()) {
             start(cluster, total());
             line.put("restart_leaders_ms", millisSince(beginNs));
-            awaitAsleep(cluster);
+            awaitAsleep(cluster, total());
             failOver(cluster);
         }
     }
@@ -136,7 +139,7 @@ public final class ScaleBench {
         line.put("groups_of_killed_host", orphaned.length).put("waiting_writes_done_ms", millisSince(killedNs));
         await(() -> Arrays.stream(orphaned).map(cluster::leader).allMatch(leader -> leader == 0 || leader == 1));
         line.put("failover_leaders_ms", millisSince(killedNs));
-        awaitAsleep(cluster);
+        awaitAsleep(cluster, total());
         line.put(
                 "elections_in_other_groups",
                 before.stream()
@@ -205,11 +208,11 @@ public final class ScaleBench {
                 .toArray()[SAMPLES / 2];
     }
 
-    private void awaitAsleep(Cluster cluster) throws InterruptedException {
-        await(() -> cluster.host(0).info().counters().getOrDefault("replicas_asleep", 0L) == total());
+    private static void awaitAsleep(Cluster cluster, int groups) throws InterruptedException {
+        await(() -> cluster.host(0).info().counters().getOrDefault("replicas_asleep", 0L) == groups);
     }
 
-    private static void await(BooleanSupplier condition) throws InterruptedException {
+    static void await(BooleanSupplier condition) throws InterruptedException {
         long beginNs = System.nanoTime();
         do {
             if (millisSince(beginNs) > TIMEOUT_MS) {
