@@ -59,6 +59,32 @@ class RoutingTest {
     }
 
     @Test
+    void groupThatIsCreatedDuringALookupIsFoundWhileAPeerIsSilent() {
+        fleet.start(5);
+        fleet.stage.runFor(2_000);
+        fleet.mute(4, 5);
+        var unused = outsider.propose(3, Fleet.COMMAND, TIMEOUT);
+        fleet.stage.runFor(50);
+        fleet.create(3, 3);
+
+        assertThat(fleet.await(outsider.propose(3, Fleet.COMMAND, TIMEOUT)).value())
+                .isPositive();
+    }
+
+    @Test
+    void transferThatTimesOutAfterTimeoutNowHasAnUnknownOutcome() {
+        fleet.write(4);
+        fleet.stage.runFor(500);
+        fleet.stage.setLoss("h3", "h1", 100);
+
+        CompletableFuture<?> transfer = outsider.transferLeadership(1, "h3", TIMEOUT);
+        fleet.until(transfer::isDone);
+
+        assertThat(fleet.host(3).info(1).replicaRole()).isEqualTo(ReplicaRole.LEADER);
+        fleet.assertFails(transfer, FlotillaException.class, Outcome.UNKNOWN);
+    }
+
+    @Test
     void badCallsGetTypedErrors() {
         fleet.assertFails(query(2 << 20), FlotillaException.PayloadTooBig.class, Outcome.NOT_APPLIED);
         fleet.assertFails(query(-1), FlotillaException.LookupFailed.class, Outcome.NOT_APPLIED);

@@ -54,6 +54,51 @@ class StuckReplicaLeadershipTest {
         assertThat(blockedMs).as("ms for which writes were blocked").isLessThan(5_000);
     }
 
+    @Test
+    void drainPausesIfAllSuccessorsAreStuck() {
+        Fleet fleet = new Fleet(IN_MEMORY).create(1, 3);
+        long blockedMs = duringUpdate(fleet, 3, () -> {
+            awaitStuck(fleet, 3);
+            return duringUpdate(fleet, 2, () -> {
+                awaitStuck(fleet, 2);
+                fleet.until(fleet.host(1).drain(TIMEOUT)::isDone);
+                return blockedMs(fleet, 1, 30);
+            });
+        });
+        assertThat(blockedMs).as("ms for which writes were blocked").isLessThan(5_000);
+    }
+
+    @Test
+    void repeatedDrainTriesARecoveredSuccessorAtOnce() {
+        Fleet fleet = new Fleet(IN_MEMORY).create(1, 2);
+        duringUpdate(fleet, 2, () -> {
+            awaitStuck(fleet, 2);
+            fleet.until(fleet.host(1).drain(TIMEOUT)::isDone);
+            fleet.stage.runFor(60_000);
+            return true;
+        });
+        assertThat(fleet.count(2)).isEqualTo(1L);
+        assertThat(fleet.await(fleet.host(1).drain(TIMEOUT))).isEmpty();
+    }
+
+    @Test
+    void hostWithoutAReplicaCanTransferFromAStuckLeaderAtItsProposalLimit() {
+        Fleet fleet = new Fleet(IN_MEMORY).create(1, 3);
+        CompletableFuture<?> transfer = duringUpdate(fleet, 1, () -> {
+            awaitStuck(fleet, 1);
+            for (int bytes = 1 << 19; bytes > 0; ) {
+                boolean refused =
+                        fleet.host(1).propose(1, new byte[bytes], TIMEOUT).isDone();
+                bytes = refused ? bytes / 2 : bytes;
+            }
+            fleet.stage.runFor(15_000);
+            CompletableFuture<?> result = fleet.host(4).transferLeadership(1, "h2", TIMEOUT);
+            fleet.until(result::isDone);
+            return result;
+        });
+        assertThat(transfer).isCompleted();
+    }
+
     @ParameterizedTest(name = "placement: {0}")
     @ValueSource(booleans = {true, false})
     void stuckReplicaOfAnotherGroupDoesNotStopBalancing(boolean placement) {
