@@ -28,8 +28,20 @@ public final class Drainer {
     /** The longest pause between transfers of a group to the same host. Each failed transfer blocks its writes. */
     private static final long MAX_PAUSE_NS = 60_000_000_000L;
 
-    /** A transfer to {@code host}. After {@code pauseNs}, the next one may go to that host again. */
-    private record Attempt(String host, long startedNs, long pauseNs) {}
+    /**
+     * The latest transfer of a group. {@code hosts} are the targets so far, the latest last. After {@code pauseNs}, the
+     * next transfer may go to one of them again.
+     */
+    private record Attempt(List<String> hosts, long term, long startedNs, long pauseNs) {
+        /** The hosts to avoid. In a later term, the earlier failures no longer count. */
+        List<String> triedHosts(long currentTerm) {
+            return currentTerm == term ? hosts : hosts.subList(hosts.size() - 1, hosts.size());
+        }
+
+        Attempt withoutPause() {
+            return new Attempt(hosts, term, startedNs, 0);
+        }
+    }
 
     private record Waiter(long deadlineNs, CompletableFuture<List<Long>> done) {}
 
@@ -39,7 +51,7 @@ public final class Drainer {
     private final Peers peers;
     private final PeerRequestServer server;
     private final List<Waiter> waiters = new ArrayList<>(0);
-    /** By group: the latest transfer, whose host is avoided if that transfer fails. */
+    /** By group: the latest transfer, whose hosts are avoided if that transfer fails. */
     private final Map<Long, Attempt> attempts = new TreeMap<>();
 
     /** By host: the leaderships that it had when the drain began, plus those it was given since. */
@@ -65,6 +77,7 @@ public final class Drainer {
             busyAtNs = timers.nowNs() - QUIET_NS;
         }
         draining = true;
+        attempts.replaceAll((group, last) -> last.withoutPause()); // a pause could outlast the caller's timeout
         load.clear();
         queued.clear();
         for (Replica replica : groups.all()) {
@@ -203,12 +216,15 @@ public final class Drainer {
     private boolean transfer(Replica leader) {
         long electionNs = leader.electionTimeoutNs();
         Attempt last = attempts.get(leader.key().groupId());
+        long term = leader.raft().term();
+        List<String> tried = last == null ? List.of() : last.triedHosts(term);
         long best = 0;
         String bestHost = "";
         long bestCost = Long.MAX_VALUE;
         for (long voter : leader.raft().responsiveVoters(timers.protocolNowNs() - electionNs)) {
             String host = leader.raft().membership().voters().getOrDefault(voter, "");
-            long cost = last != null && host.equals(last.host) ? Integer.MAX_VALUE : load.getOrDefault(host, 0);
+            long cost =
+                    tried.contains(host) ? (long) Integer.MAX_VALUE + tried.indexOf(host) : load.getOrDefault(host, 0);
             if (cost < bestCost && !peers.incarnations().loads().isDraining(host, timers.nowNs())) {
                 best = voter;
                 bestHost = host;
@@ -219,14 +235,17 @@ public final class Drainer {
             return !leader.raft().hasCommittedInTerm(); // a new leader has yet to hear from its voters
         }
         long pauseNs = 0;
-        if (last != null && last.host.equals(bestHost)) {
+        if (last != null && tried.contains(bestHost)) {
             if (timers.nowNs() - last.startedNs < last.pauseNs) {
                 return true; // counts as in flight, so that the drain waits for the next attempt
             }
             pauseNs = Math.min(MAX_PAUSE_NS, Math.max(4 * electionNs, 2 * last.pauseNs));
         }
         load.merge(bestHost, 1, Integer::sum);
-        attempts.put(leader.key().groupId(), new Attempt(bestHost, timers.nowNs(), pauseNs));
+        List<String> hosts = new ArrayList<>(tried);
+        hosts.remove(bestHost);
+        hosts.add(bestHost);
+        attempts.put(leader.key().groupId(), new Attempt(hosts, term, timers.nowNs(), pauseNs));
         groups.input(leader, new LocalInput.Transfer(best));
         return true;
     }
