@@ -155,7 +155,10 @@ public final class PeerRequestServer {
     }
 
     private void admit(RoutedRequest<?> request, ReplicaHandle handle) {
-        if (!request.acquirePermit(handle.limit())) {
+        // An administrative call may be the remedy for a group at its limit, such as one whose leader is stuck.
+        boolean administrative =
+                request instanceof GroupCallRequest<?> call && !(call.call() instanceof GroupCall.Query);
+        if (!request.acquirePermit(handle.limit()) && !(administrative && request.acquirePermit(host.remoteLimit()))) {
             request.reject(handle.busy());
         } else if (groups.admission().isOpen()) {
             request.start(timers.nowNs());
