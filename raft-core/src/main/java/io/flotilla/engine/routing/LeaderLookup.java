@@ -45,6 +45,8 @@ final class LeaderLookup {
         boolean groupExists;
         /** Some peer was not connected, for example because this host has just started. */
         boolean incomplete;
+        /** A request has arrived since all peers were last asked, so their answers may predate its group. */
+        boolean outdated;
 
         Lookup(long nowNs) {
             startedNs = nowNs;
@@ -87,7 +89,9 @@ final class LeaderLookup {
 
     /** Starts a lookup, unless one is running or the cached leader is usable. */
     Result find(long groupId) {
-        if (lookups.containsKey(groupId)) {
+        Lookup running = lookups.get(groupId);
+        if (running != null) {
+            running.outdated = true;
             return Result.PENDING;
         }
         Leader cached = cache.get(groupId);
@@ -122,7 +126,8 @@ final class LeaderLookup {
 
     private Result send(long groupId, Lookup lookup) {
         lookup.sentNs = timers.nowNs();
-        if (lookup.groupExists || lookup.unanswered.isEmpty()) {
+        if (lookup.groupExists || lookup.outdated || lookup.unanswered.isEmpty()) {
+            lookup.outdated = false;
             lookup.unanswered.clear();
             Map<String, Transport.ConnectionInfo> connections =
                     peers.transport().connections();
