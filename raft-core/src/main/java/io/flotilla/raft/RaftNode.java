@@ -304,6 +304,11 @@ public final class RaftNode {
         return voters;
     }
 
+    /** Whether the latest transfer has told its target to campaign. The target may then win even after a timeout. */
+    public boolean hasSentTimeoutNow() {
+        return raft.timeoutNowSent;
+    }
+
     /** True for a leader that has committed an entry of its own term (thesis §6.4), and for a follower that knows such a leader's commit. */
     public boolean hasCommittedInTerm() {
         return raft.leaderId() != 0 && raft.log().termAt(raft.log().commit()) == raft.term();

@@ -326,7 +326,7 @@ final class PendingRequests {
             services.fail(
                     request,
                     new FlotillaException.LeadershipLost(
-                            Outcome.NOT_APPLIED,
+                            raft.hasSentTimeoutNow() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
                             key + " transfer to " + ended.target() + " failed: " + ended.reason()));
         }
     }
