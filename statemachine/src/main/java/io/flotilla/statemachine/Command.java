@@ -10,12 +10,18 @@ public interface Command {
     /** The command's log index: at least 1, and strictly increasing within a group. */
     long index();
 
-    /** The term of the leader that appended the command. It is at least 1 for commands from the engine, and never decreases. */
+    /**
+     * The term of the leader that appended the command. It is at least 1 for commands from the engine, and never
+     * decreases.
+     */
     default long term() {
         return 0;
     }
 
-    /** The group time at which the leader appended the command, in milliseconds; 0 unless the state machine is a {@link TimedStateMachine}. */
+    /**
+     * The group time at which the leader appended the command, in milliseconds; 0 unless the state machine is a
+     * {@link TimedStateMachine}.
+     */
     default long timeMs() {
         return 0;
     }

@@ -23,7 +23,7 @@ public interface CommandBatch {
     /** Moves to the next command; false after the last. */
     boolean next();
 
-    /** The command under the cursor. Only after {@link #next()} returned true. */
+    /** The command under the cursor. Valid only after {@link #next()} returned true. */
     Command command();
 
     /** Sets the current command's result to {@code Result.of(value)}, without allocating. */

@@ -41,8 +41,8 @@ public interface OnDiskStateMachine<C> extends AutoCloseable {
 
     /**
      * Returns whether {@link #update} might block now, for example on a full disk. With
-     * {@code EngineConfig.applyWithStep}, the engine asks before each batch and, if so, runs it on an apply thread
-     * instead of the Raft thread. Must not block.
+     * {@code EngineConfig.applyWithStep}, the engine asks before each batch and, if the answer is true, runs the batch
+     * on an apply thread instead of the Raft thread. Must not block.
      */
     default boolean updateMayBlock() {
         return false;

@@ -9,5 +9,5 @@ import java.nio.file.Path;
  * @param file its current path; copy or link the file to keep it, since the engine may delete it after recovery
  * @param metadata the metadata passed to {@link SnapshotFiles#add}
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record SnapshotFile(long fileId, Path file, byte[] metadata) {}

@@ -1,6 +1,9 @@
 package io.flotilla.statemachine;
 
-/** The three kinds of state machine. The code of a kind is recorded on disk at a replica's first start and never changes. */
+/**
+ * The three kinds of state machine. The code of a kind is recorded on disk at a replica's first start and never
+ * changes.
+ */
 public enum StateMachineKind {
     /** {@link StateMachine}. */
     IN_MEMORY(1),

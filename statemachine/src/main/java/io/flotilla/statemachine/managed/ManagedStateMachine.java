@@ -26,7 +26,7 @@ public interface ManagedStateMachine extends AutoCloseable {
     /** Applies a batch. Afterwards every command has its result. */
     void update(CommandBatch batch) throws Exception;
 
-    /** Answers a query. Any thread. */
+    /** Answers a query. Thread safe. */
     @Nullable
     Object lookup(Object query) throws Exception;
 
@@ -35,14 +35,14 @@ public interface ManagedStateMachine extends AutoCloseable {
         return false;
     }
 
-    /** Whether {@link #lookup} of {@code query} might block now. Any thread; does not block. */
+    /** Whether {@link #lookup} of {@code query} might block now. Thread safe; does not block. */
     default boolean lookupMayBlock(Object query) {
         return false;
     }
 
     /**
-     * The state machine's leader callbacks, with the locking of {@link #update}; null if it has none. {@link #close} ends a
-     * leadership that is still running.
+     * The state machine's leader callbacks, with the locking of {@link #update}; null if it has none. {@link #close}
+     * ends a leadership that is still running.
      */
     default @Nullable LeaderAware leaderAware() {
         return null;
@@ -56,7 +56,7 @@ public interface ManagedStateMachine extends AutoCloseable {
     /** Makes applied commands durable. Does nothing for an in-memory state machine. */
     void sync() throws Exception;
 
-    /** The point-in-time handle for {@link #saveSnapshot}; null where the kind has none. */
+    /** Captures a point-in-time view for {@link #saveSnapshot}; null if this kind of state machine needs none. */
     @Nullable
     Object prepareSnapshot() throws Exception;
 
@@ -69,7 +69,7 @@ public interface ManagedStateMachine extends AutoCloseable {
 
     /**
      * Closes the state machine; later calls throw {@link IllegalStateException}. Waits for a running
-     * {@link #saveSnapshot}, so stop that through its signal first. Idempotent.
+     * {@link #saveSnapshot}, so stop that call through its {@link StopSignal} first. Idempotent.
      */
     @Override
     void close() throws Exception;

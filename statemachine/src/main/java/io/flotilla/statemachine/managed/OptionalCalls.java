@@ -34,7 +34,10 @@ final class OptionalCalls implements LeaderAware, TimedStateMachine {
                 : null;
     }
 
-    /** Stops a leadership that is still running, then closes the state machine. The caller holds the adapter's lock. */
+    /**
+     * Calls {@code onLeaderStop} if a leadership has not ended yet, then closes the state machine. The caller holds the
+     * adapter's lock.
+     */
     static void close(@Nullable OptionalCalls calls, AutoCloseable machine) throws Exception {
         try {
             if (calls != null) {
