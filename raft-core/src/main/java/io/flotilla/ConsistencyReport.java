@@ -9,7 +9,7 @@ import java.util.TreeMap;
  * The result of {@link Groups#checkConsistency}.
  *
  * @param groupId the group
- * @param index the log index at which the states were hashed; 0 if none was
+ * @param index the log index at which the states were hashed; 0 if no state was hashed
  * @param hashes the hexadecimal hash of each replica, by host id
  * @param failures why the other replicas have no hash, by host id
  */

@@ -45,7 +45,10 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** This host runs no replica of the group. For a proposal that may be forwarded, no connected host does either. */
+    /**
+     * This host runs no replica of the group. For a proposal that may be forwarded, this also means that no connected
+     * host runs a replica.
+     */
     public static final class UnknownGroup extends FlotillaException {
         public UnknownGroup(long groupId) {
             super(
@@ -57,7 +60,10 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** This replica is not the leader, and the caller disabled forwarding; or it is not the leader of the expected term. */
+    /**
+     * Either this replica is not the leader and the caller disabled forwarding, or this replica is not the leader of
+     * the expected term.
+     */
     public static final class NotLeader extends FlotillaException {
         private final LeaderInfo leader;
 
@@ -197,7 +203,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** A conditional membership change expected another membership index. Read the membership and decide again. */
+    /** A conditional membership change expected a different membership index. Read the membership and decide again. */
     public static final class MembershipChanged extends FlotillaException {
         public MembershipChanged(Outcome outcome, long groupId, long expectedIndex, long actualIndex) {
             super(
@@ -213,7 +219,10 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** The session is unknown, closed or evicted, or the command is outside its window. This attempt did not run. */
+    /**
+     * The session is unknown, closed or evicted, or the command is outside the session's window of sequence numbers.
+     * This attempt did not run.
+     */
     public static final class SessionExpired extends FlotillaException {
         public SessionExpired(Outcome outcome, String message) {
             super(outcome, message, null, false);

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A typed view of one group, with commands {@code C}, queries {@code Q} and results {@code R}. It works on any host;
- * only {@link #proposeInTerm}, {@link #readAtIndex} and {@link #staleRead} need a local replica. Immutable, thread safe and cheap to create.
+ * only {@link #proposeInTerm}, {@link #readAtIndex} and {@link #staleRead} need a local replica. Immutable, thread safe
+ * and cheap to create.
  *
  * <pre>{@code
  * GroupClient<Transfer, Integer, Statement> book = GroupClient.of(host, groupId, codec);
@@ -64,20 +65,28 @@ public final class GroupClient<C, Q, R> {
 
     /** Proposes a command without retries; see {@link NodeHost#propose(long, byte[], Duration)}. */
     public CompletableFuture<Applied<R>> propose(C command, Duration timeout) {
-        return call(() -> host.propose(groupId, encode(codec.commands(), command), timeout), this::applied);
+        return call(() -> host.propose(groupId, encode(codec.commands(), command), timeout), this::decodeApplied);
     }
 
-    /** Proposes a command only if the local replica is the leader of {@code term}; see {@link NodeHost#proposeInTerm}. */
+    /**
+     * Proposes a command only if the local replica is the leader of {@code term}; see {@link NodeHost#proposeInTerm}.
+     */
     public CompletableFuture<Applied<R>> proposeInTerm(long term, C command, Duration timeout) {
-        return call(() -> host.proposeInTerm(groupId, term, encode(codec.commands(), command), timeout), this::applied);
+        return call(
+                () -> host.proposeInTerm(groupId, term, encode(codec.commands(), command), timeout),
+                this::decodeApplied);
     }
 
     /** Proposes a command with retries, in a session that the host manages; see {@link ManagedSessions#propose}. */
     public CompletableFuture<Applied<R>> proposeExactlyOnce(C command, Duration timeout) {
-        return call(() -> host.sessions().propose(groupId, encode(codec.commands(), command), timeout), this::applied);
+        return call(
+                () -> host.sessions().propose(groupId, encode(codec.commands(), command), timeout),
+                this::decodeApplied);
     }
 
-    /** Prepares a command for {@link #submit}, in a session that the host manages; see {@link ManagedSessions#prepare}. */
+    /**
+     * Prepares a command for {@link #submit}, in a session that the host manages; see {@link ManagedSessions#prepare}.
+     */
     public CompletableFuture<SessionCommand> prepareExactlyOnce(C command, Duration timeout) {
         return call(
                 () -> host.sessions().prepare(groupId, encode(codec.commands(), command), timeout),
@@ -95,7 +104,7 @@ public final class GroupClient<C, Q, R> {
      * @return fails with {@link FlotillaException.InvalidRequest} if the session belongs to another group
      */
     public CompletableFuture<Applied<R>> propose(Session session, C command, Duration timeout) {
-        return call(() -> session.propose(encodeFor(session, command), timeout), this::applied);
+        return call(() -> session.propose(encodeFor(session, command), timeout), this::decodeApplied);
     }
 
     /**
@@ -119,30 +128,32 @@ public final class GroupClient<C, Q, R> {
                     requireGroup(command.groupId());
                     return host.propose(command, timeout);
                 },
-                this::applied);
+                this::decodeApplied);
     }
 
     /** Performs a linearizable read; see {@link NodeHost#read}. */
     public CompletableFuture<R> read(Q query, Duration timeout) {
-        return call(() -> host.read(groupId, encode(codec.queries(), query), timeout), this::answer);
+        return call(() -> host.read(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer);
     }
 
     /** Reads under the leader's lease if it has one; see {@link Reads#withLease}. */
     public CompletableFuture<R> readWithLease(Q query, Duration timeout) {
-        return call(() -> host.reads().withLease(groupId, encode(codec.queries(), query), timeout), this::answer);
+        return call(() -> host.reads().withLease(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer);
     }
 
     /** Reads the local replica once it has applied {@code index}; see {@link Reads#atIndex}. */
     public CompletableFuture<R> readAtIndex(long index, Q query, Duration timeout) {
-        return call(() -> host.reads().atIndex(groupId, index, encode(codec.queries(), query), timeout), this::answer);
+        return call(
+                () -> host.reads().atIndex(groupId, index, encode(codec.queries(), query), timeout),
+                this::decodeAnswer);
     }
 
     /** Reads the local replica on the calling thread, and throws any failure; see {@link NodeHost#staleRead}. */
     public R staleRead(Q query) {
-        return answer(host.staleRead(groupId, encode(codec.queries(), query)));
+        return decodeAnswer(host.staleRead(groupId, encode(codec.queries(), query)));
     }
 
-    /** Like {@code thenApply}, but does not wrap failures, and passes cancellation on so that retries end. */
+    /** Like {@code thenApply}, but does not wrap failures, and propagates cancellation so that retries end. */
     private static <A extends @Nullable Object, B> CompletableFuture<B> call(
             Supplier<CompletableFuture<A>> request, Function<A, B> decoder) {
         CompletableFuture<A> source;
@@ -189,7 +200,7 @@ public final class GroupClient<C, Q, R> {
         }
     }
 
-    private Applied<R> applied(ProposalResult result) {
+    private Applied<R> decodeApplied(ProposalResult result) {
         try {
             return new Applied<>(result.index(), decode(result.data()));
         } catch (Throwable e) { // even an Error must complete the future
@@ -199,7 +210,7 @@ public final class GroupClient<C, Q, R> {
         }
     }
 
-    private R answer(@Nullable Object answer) {
+    private R decodeAnswer(@Nullable Object answer) {
         try {
             return decode(answer);
         } catch (Throwable e) { // even an Error must complete the future

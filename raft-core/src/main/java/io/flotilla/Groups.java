@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Thread safe. A method that returns a future does not block, and reports a {@link FlotillaException} through that
- * future; only {@code deleteReplica} throws one, on a closed host. Those with a timeout work on any host, except {@code ready} and {@code snapshot}. Not meant to be implemented by
- * applications: most default methods throw {@code UnsupportedOperationException}.
+ * future; only {@code deleteReplica} throws, if the host is closed. Methods with a timeout work on any host, except
+ * {@code ready} and {@code snapshot}. Not meant to be implemented by applications: most default methods throw
+ * {@code UnsupportedOperationException}.
  */
 public interface Groups {
     /** Returns the replicas that are recorded on this host, ordered by group id. */
@@ -48,9 +49,9 @@ public interface Groups {
     SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories);
 
     /**
-     * Starts an initial member of a new group from an exported snapshot of any group. Call it with the same file and the
-     * same initial members on the host of each. The new group has no sessions and no lease. Blocks; the import is
-     * durable once {@link #ready} completes.
+     * Starts an initial member of a new group from an exported snapshot of any group. Call it with the same file and
+     * the same initial members on each initial member's host. The new group has no sessions and no lease. Blocks; the
+     * import is durable once {@link #ready} completes.
      *
      * @throws FlotillaException.BadSnapshot if the file is damaged, or comes from another kind of state machine
      * @throws FlotillaException.InvalidRequest if this host has or had a replica of that group
@@ -58,8 +59,8 @@ public interface Groups {
     void importSnapshot(GroupConfig founding, Path file, StateMachineFactory factory);
 
     /**
-     * Deletes the log and snapshots of a stopped replica, and calls {@link ReplicaResolver#deleteState}. A tombstone keeps
-     * its replica id from being used again. The group counts the member as down until {@link #removeMember}
+     * Deletes the log and snapshots of a stopped replica, and calls {@link ReplicaResolver#deleteState}. A tombstone
+     * keeps its replica id from being used again. The group counts the member as down until {@link #removeMember}
      * removes it; after that this host can join again. A replica that is removed while it runs deletes itself.
      *
      * @return fails with {@link FlotillaException.InvalidRequest} if the replica is not stopped, and with {@link
@@ -69,16 +70,16 @@ public interface Groups {
 
     /**
      * Destroys a group permanently. Completes when the decision is committed; each replica then deletes its data. A
-     * member that is down, stopped or quarantined does so once it is active and reaches another former member. The group id
-     * cannot be used again. Idempotent.
+     * member that is down, stopped or quarantined deletes its data once it is active and reaches another former member.
+     * The group id cannot be used again. Idempotent.
      *
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
      */
     CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout);
 
     /**
-     * Sets the leader lease for {@link Reads#withLease}. The setting is replicated. Voters hold no election for this long
-     * after they last heard a leader or restarted, so a lease above the election timeout delays failover.
+     * Sets the leader lease for {@link Reads#withLease}. The setting is replicated. Voters hold no election for this
+     * long after they last heard from a leader or restarted, so a lease above the election timeout delays failover.
      *
      * @param lease 1 ms to 60 s, or zero to turn leases off
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
@@ -92,12 +93,12 @@ public interface Groups {
     CompletableFuture<LeaderInfo> findLeader(long groupId, Duration timeout);
 
     /**
-     * Has every full replica hash its state at the same log index, while writes continue. The state machine must answer
-     * {@link StateHash#QUERY}. The check appends one internal entry, so it needs a quorum.
+     * Makes every full replica hash its state at the same log index, while writes continue. The state machine must
+     * answer {@link StateHash#QUERY}. The check appends one internal entry, so it needs a quorum.
      *
-     * @return a report in which replicas that are down, make no progress towards that entry for a few seconds, or are
-     *     not done within the timeout are listed as failures. Fails with
-     *     {@link FlotillaException.Unsupported} if a member runs an older release
+     * @return a report that lists replicas as failures if they are down, make no progress towards that entry for a few
+     *     seconds, or are not done within the timeout. Fails with {@link FlotillaException.Unsupported} if a member
+     *     runs an older release
      */
     CompletableFuture<ConsistencyReport> checkConsistency(long groupId, Duration timeout);
 
@@ -193,8 +194,8 @@ public interface Groups {
     }
 
     /**
-     * Reads the committed membership and its log index. The read is linearizable: it reflects every change that completed
-     * before the call, on any host. It needs a quorum.
+     * Reads the committed membership and its log index. The read is linearizable: it reflects every change that
+     * completed before the call, on any host. It needs a quorum.
      */
     default CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
         throw new UnsupportedOperationException();
@@ -211,8 +212,8 @@ public interface Groups {
      * done. A different target replaces a pending change until joint consensus begins; after that, it waits for the
      * change to finish.
      *
-     * <p>A learner never receives the entry that removes it. If it is called on a learner that {@code target} leaves
-     * out, this method therefore fails with outcome {@link Outcome#UNKNOWN}.
+     * <p>A learner never receives the entry that removes it. So if the local replica is a learner that {@code target}
+     * omits, this method fails with outcome {@link Outcome#UNKNOWN}.
      *
      * @param target all desired members by host id, including at least one voter and no more witnesses than voters
      * @return the resulting membership. Fails with {@link FlotillaException.DeadlineExceeded}, naming the hosts needed,
@@ -224,11 +225,11 @@ public interface Groups {
     }
 
     /**
-     * As {@link #reconfigure(long, Map, Duration)}, but only if the membership has not changed since it was read. Use this
-     * whenever {@code target} is computed from the current members.
+     * As {@link #reconfigure(long, Map, Duration)}, but only if the membership has not changed since it was read. Use
+     * this whenever {@code target} is computed from the current members.
      *
-     * @param expectedMembershipIndex the index returned by {@link #membership}, at least 0. Every step of a change has a
-     *     new index, so read it again before a retry
+     * @param expectedMembershipIndex the index returned by {@link #membership}, at least 0. Every step of a change has
+     *     a new index, so read it again before a retry
      * @return fails with {@link FlotillaException.MembershipChanged} if the group's membership has another index
      */
     default CompletableFuture<Membership> reconfigure(
@@ -237,10 +238,10 @@ public interface Groups {
     }
 
     /**
-     * Adds a voter to the leader's current membership, promotes a learner, or updates a voter's address. Cancels a pending
-     * removal of that host, and leaves pending changes of other hosts in place. Completes when the host is a voter. An
-     * initial member that was deleted, or is missing or not accepted on a wiped host, is removed and added again. See
-     * {@link #reconfigure(long, Map, Duration)} for errors.
+     * Adds a voter to the leader's current membership, promotes a learner, or updates a voter's address. Cancels a
+     * pending removal of that host, and leaves pending changes of other hosts in place. Completes when the host is a
+     * voter. An initial member is removed and added again if its replica was deleted, or if its host was wiped and the
+     * replica is missing or not accepted. See {@link #reconfigure(long, Map, Duration)} for errors.
      *
      * @param address {@code host:port}, or empty to keep the known address
      */
@@ -274,9 +275,9 @@ public interface Groups {
     /**
      * Takes a snapshot of the local replica and writes it to a file, which is replaced atomically. Blocks.
      *
-     * <p>If a quorum answers within five election timeouts, the export contains every write that was acknowledged before
-     * the call. Otherwise it contains everything applied locally. {@link SnapshotInfo#linearizable} says which. Restore it
-     * with {@link StoppedHost#importSnapshot}.
+     * <p>If a quorum answers within five election timeouts, the export contains every write that was acknowledged
+     * before the call. Otherwise it contains everything applied locally. {@link SnapshotInfo#linearizable} says which.
+     * Restore it with {@link StoppedHost#importSnapshot}.
      *
      * @param file a path in an existing directory
      * @throws FlotillaException.SnapshotFailed if the snapshot cannot be taken or copied; {@code file} is unchanged
@@ -286,7 +287,10 @@ public interface Groups {
         throw new UnsupportedOperationException();
     }
 
-    /** Returns whether this host has an active voter of the group: not one that is joining, installing or disabled. */
+    /**
+     * Returns whether this host has an active voter of the group. A voter that is joining, installing a snapshot or
+     * disabled does not count.
+     */
     default boolean hasActiveVoter(long groupId) {
         throw new UnsupportedOperationException();
     }

@@ -10,8 +10,8 @@ import java.util.List;
  *     leader, no join is pending, no restart has failed, and the log store is neither full nor stalled
  * @param problems one message per problem; empty if there are none
  * @param breakdown the failure of the log store or of an engine thread that has disabled the host; otherwise empty.
- *     Reopening the host heals it unless its cause persists. It is empty for a full disk, and for a data directory that
- *     was rolled back or replaced
+ *     Reopening the host clears the failure unless its cause persists. Also empty for a full disk, and for a data
+ *     directory that was rolled back or replaced
  */
 public record HostHealth(boolean live, boolean ready, List<String> problems, String breakdown) {
     /** Creates an instance without a breakdown. */

@@ -18,7 +18,8 @@ import java.util.SortedMap;
  * @param store log store statistics
  * @param counters engine counters since the host was opened, by name
  * @param underWay gauges of pending work, by name: sizes and counts of proposals, reads, unacknowledged messages and so
- *     on. Sampled about once a second, and estimated if thousands of groups are awake. Gauges that are 0 are omitted, so the map is empty on an idle host
+ *     on. Sampled about once a second, and estimated if thousands of groups are awake. Gauges that are 0 are omitted,
+ *     so the map is empty on an idle host
  */
 public record HostInfo(
         String deployment,

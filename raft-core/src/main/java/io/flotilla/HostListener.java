@@ -31,10 +31,15 @@ public interface HostListener {
     /** Called when a replica becomes active, and whenever it learns of a newer committed membership. */
     default void onMembershipChanged(long groupId, MembershipEntry membership) {}
 
-    /** Called when a replica has a new snapshot: taken locally, installed from another member, or found at its start. */
+    /**
+     * Called when a replica has a new snapshot: taken locally, installed from another member, or found at its start.
+     */
     default void onSnapshot(SnapshotInfo snapshot) {}
 
-    /** Called when a replica's log was compacted, or is found compacted at its start. It now starts at {@code firstIndex}. */
+    /**
+     * Called when a replica's log was compacted, or is found compacted when the replica starts. The log now starts at
+     * {@code firstIndex}.
+     */
     default void onLogCompacted(long groupId, long firstIndex) {}
 
     /** Called when a connection to another host is established. */

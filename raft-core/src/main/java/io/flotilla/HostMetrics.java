@@ -17,7 +17,9 @@ public interface HostMetrics {
 
     /** Values that are measured once per batch. */
     enum Sample {
-        /** Nanoseconds from the admission of a batch's oldest proposal on the leader's host until it is appended. */
+        /**
+         * Nanoseconds that a batch's oldest proposal waited on the leader's host, from its submission to its append.
+         */
         QUEUE_NS,
         /** Nanoseconds of one durable write of the log store. */
         FSYNC_NS,
@@ -27,14 +29,14 @@ public interface HostMetrics {
         APPLY_NS,
         /** Proposals in one appended batch. */
         APPEND_ENTRIES,
-        /** Log writes of replicas that shared one durable write. */
+        /** The number of replica log writes that were combined into one durable write. */
         FSYNC_WRITES,
         /** Entries in one applied batch. */
         APPLY_ENTRIES
     }
 
     /**
-     * A request that was made on this host has ended. Internal retries and stale reads are not counted.
+     * Called when a request that was made on this host has ended. Internal retries and stale reads are not counted.
      *
      * @param failure null if it succeeded
      */

@@ -8,9 +8,9 @@ import java.io.OutputStream;
  * The state that a new group starts from; see {@link StoppedHost#importState}.
  *
  * @param kind the kind of the group's state machine
- * @param index the log index that the state corresponds to, 1 to 2<sup>62</sup>. The log continues after it, and an on-disk
- *     state machine must report it as applied once it has recovered
- * @param fingerprint identifies the content, such as a checksum; members with different ones refuse each other
+ * @param index the log index that the state corresponds to, 1 to 2<sup>62</sup>. The log continues after this index,
+ *     and an on-disk state machine must report this index as applied once it has recovered
+ * @param fingerprint identifies the content, such as a checksum; members with different fingerprints refuse each other
  * @param content writes what the state machine's {@code recoverFromSnapshot} reads
  */
 public record InitialData(StateMachineKind kind, long index, long fingerprint, Content content) {

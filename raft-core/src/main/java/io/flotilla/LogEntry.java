@@ -8,7 +8,7 @@ package io.flotilla;
  * @param type what the entry holds
  * @param command the proposed bytes, owned by the caller; empty unless the entry is a command
  * @param sessionId the session of a {@link Type#SESSION_COMMAND}; otherwise 0
- * @param sequence its sequence number; otherwise 0
+ * @param sequence the session command's sequence number; otherwise 0
  */
 @SuppressWarnings("ArrayRecordComponent") // documented above
 public record LogEntry(long index, long term, Type type, byte[] command, long sessionId, long sequence) {

@@ -67,7 +67,7 @@ public final class NodeHost implements AutoCloseable {
      */
     public static NodeHost open(NodeHostConfig config) {
         Objects.requireNonNull(config, "config");
-        EngineThreads.requireOutside("NodeHost.open");
+        EngineThreads.requireNonEngineThread("NodeHost.open");
         return new NodeHost(HostAssembly.open(config));
     }
 
@@ -143,11 +143,12 @@ public final class NodeHost implements AutoCloseable {
 
     /**
      * Proposes a command only if the local replica is the leader of {@code term}. The term is checked when the entry is
-     * appended, so the command is applied before every command of a later leader, or never. It is not forwarded or retried.
+     * appended, so the command is applied before every command of a later leader, or never. It is not forwarded or
+     * retried.
      *
      * @param term at least 1; usually from {@link io.flotilla.statemachine.LeaderAware#onLeaderStart}
-     * @return as {@link #propose(long, byte[], Duration)}. Once that leadership has ended, fails as described for {@link Routing#LOCAL_ONLY},
-     *     also if the replica leads a later term
+     * @return as {@link #propose(long, byte[], Duration)}. Once that leadership has ended, fails as described for
+     *     {@link Routing#LOCAL_ONLY}, even if the replica leads a later term
      */
     public CompletableFuture<ProposalResult> proposeInTerm(long groupId, long term, byte[] payload, Duration timeout) {
         return host.requests.proposeInTerm(groupId, term, Objects.requireNonNull(payload, "payload"), timeout);
@@ -178,28 +179,28 @@ public final class NodeHost implements AutoCloseable {
         return host.reads.linearizable(groupId, query, timeout);
     }
 
-    /** Returns the calls for exactly-once proposals, whose sessions this host manages. */
+    /** Returns the API for exactly-once proposals, whose sessions this host manages. */
     public ManagedSessions sessions() {
         return host.sessions;
     }
 
-    /** Returns all kinds of read. */
+    /** Returns the API for all kinds of read. */
     public Reads reads() {
         return host.reads;
     }
 
-    /** Returns the calls for groups with their replicas, members, leaders and snapshots. */
+    /** Returns the API for groups: their replicas, members, leaders and snapshots. */
     public Groups groups() {
         return host.groups;
     }
 
-    /** Returns the calls from this host to another. */
+    /** Returns the API for calls from this host to another. */
     public HostCalls calls() {
         return host.hostCalls;
     }
 
     /**
-     * Returns automatic placement of replicas and leaders.
+     * Returns the API for automatic placement of replicas and leaders.
      *
      * @throws FlotillaException.InvalidRequest unless {@link NodeHostConfig.Builder#placement} is enabled
      */
@@ -231,8 +232,8 @@ public final class NodeHost implements AutoCloseable {
 
     /**
      * Spreads this host's leaderships evenly over the other voters, and finishes the proposals that other hosts have
-     * forwarded to it. Its replicas keep voting and serving. Until {@link #undrain} or a restart, it is given no
-     * leaderships and passes on any that it wins.
+     * forwarded to it. Its replicas keep voting and serving. Until {@link #undrain} or a restart, the host is given no
+     * leaderships and transfers away any that it wins.
      *
      * @return the ids of the groups that it still leads, because no other voter could take over before the timeout.
      *     Fails with {@link FlotillaException.Stopped} if {@link #close} was called before
@@ -242,8 +243,8 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Ends a {@link #drain}, so that this host is given leaderships again once its peers have heard of it. Does nothing
-     * after {@link #close} was called.
+     * Ends a {@link #drain}, so that this host is given leaderships again once its peers learn that the drain has
+     * ended. Does nothing after {@link #close} was called.
      */
     public void undrain() {
         host.undrain();
@@ -274,13 +275,14 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Removes a host from the leader's current membership. Same as {@link Groups#removeMember(long, String,
-     * Duration)}, but throws {@link FlotillaException.InvalidRequest} if this host can tell at once that the other is
-     * not a member: it is the leader, or it follows one and has never heard of that host id.
+     * Removes a host from the leader's current membership. Same as {@link Groups#removeMember(long, String, Duration)},
+     * but throws {@link FlotillaException.InvalidRequest} if this host can tell at once that the given host is not a
+     * member. That is possible if this host is the leader, or if it follows a leader and has never heard of that host
+     * id.
      */
     public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
         host.requests.requirePossibleMember(groupId, Objects.requireNonNull(hostId, "hostId"));
-        return host.calls.change(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
+        return host.calls.changeMembership(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
     }
 
     /** Takes a snapshot of the local replica's applied state. Same as {@link Groups#snapshot(long, Duration)}. */
@@ -370,7 +372,7 @@ public final class NodeHost implements AutoCloseable {
 
     /** Blocks until another thread has closed this host with {@link #close}. */
     public void awaitClosed() throws InterruptedException {
-        EngineThreads.requireOutside("awaitClosed");
+        EngineThreads.requireNonEngineThread("awaitClosed");
         host.awaitClosed();
     }
 
@@ -380,12 +382,12 @@ public final class NodeHost implements AutoCloseable {
      * first one.
      *
      * <p>Calls that are in flight complete, or fail with a {@link FlotillaException}. Later requests fail with
-     * {@link FlotillaException.Stopped}; methods that only report state, such as {@link #health}, keep working. The data
-     * directory is unlocked on return, unless a thread that can write to the log store is stuck.
+     * {@link FlotillaException.Stopped}; methods that only report state, such as {@link #health}, keep working. The
+     * data directory is unlocked on return, unless a thread that can write to the log store is stuck.
      */
     @Override
     public void close() {
-        EngineThreads.requireOutside("NodeHost.close");
+        EngineThreads.requireNonEngineThread("NodeHost.close");
         host.close();
     }
 

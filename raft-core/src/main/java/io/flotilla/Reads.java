@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All kinds of read, from {@link NodeHost#reads}. From the strongest guarantee to the weakest: {@link #linearizable} and
- * {@link #onLeader}, {@link #withLease}, {@link #atIndex}, {@link #stale}. Thread safe. Not meant to be implemented by
- * applications: most default methods throw {@code UnsupportedOperationException}.
+ * All kinds of read, from {@link NodeHost#reads}. From the strongest guarantee to the weakest: {@link #linearizable}
+ * and {@link #onLeader}, {@link #withLease}, {@link #atIndex}, {@link #stale}. Thread safe. Not meant to be implemented
+ * by applications: most default methods throw {@code UnsupportedOperationException}.
  */
 public interface Reads {
     /**
@@ -23,15 +23,16 @@ public interface Reads {
      * ProposalResult#index} this gives read-your-writes; the result may miss later writes.
      *
      * @param index at least 0
-     * @return fails with {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica} if this host
-     *     has no full replica, and with {@link FlotillaException.DeadlineExceeded} if the index is not reached in time
+     * @return fails with {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica} if this
+     *     host has no full replica, and with {@link FlotillaException.DeadlineExceeded} if the index is not reached in
+     *     time
      */
     CompletableFuture<@Nullable Object> atIndex(long groupId, long index, Object query, Duration timeout);
 
     /**
      * Returns consecutive committed entries from the local log, up to the applied index. Blocks on the disk.
      *
-     * @param fromIndex the first entry, at least 1. The list is empty if it has not been applied here yet
+     * @param fromIndex the first entry, at least 1. The list is empty if that entry has not been applied here yet
      * @param maxBytes the limit for all entries, each counted as its command plus 64 bytes; 1 byte to 64 MiB. The first
      *     entry is returned even if it is larger
      * @throws FlotillaException.LogCompacted if the log no longer has {@code fromIndex}
@@ -52,9 +53,10 @@ public interface Reads {
     /**
      * Performs a linearizable read (ReadIndex, Raft thesis §6.4) on the local replica, in any role.
      *
-     * <p>If this host has no full replica, a {@code byte[]} query is sent to the leader, whose state machine must answer
-     * with {@code byte[]} or null; each may have {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES} bytes. Any other query
-     * then fails with {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica}.
+     * <p>If this host has no full replica, a {@code byte[]} query is sent to the leader, whose state machine must
+     * answer with {@code byte[]} or null; the query and the answer may each have up to
+     * {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES} bytes. Any other query then fails with
+     * {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica}.
      *
      * @param query must not be modified until the read completes
      */
@@ -68,8 +70,8 @@ public interface Reads {
      *
      * @throws FlotillaException.UnknownGroup if no replica runs here, or it was removed
      * @throws FlotillaException.LookupFailed if the lookup throws
-     * @throws FlotillaException.Unavailable if the state machine is STUCK, closed or being restored from a snapshot, or
-     *     the host is disabled because it bootstrapped a second cluster after its data was wiped
+     * @throws FlotillaException.Unavailable if the state machine is stuck in a call, closed or being restored from a
+     *     snapshot, or the host is disabled because it bootstrapped a second cluster after its data was wiped
      */
     default @Nullable Object stale(long groupId, Object query) {
         throw new UnsupportedOperationException();

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param groupId the group
  * @param replicaId the replica
  * @param kind the kind of its state machine; null for a witness
- * @param started whether it is started, even if it has since failed
+ * @param started whether the replica is started, even if it has since failed
  */
 public record RecordedReplica(
         long groupId, long replicaId, @Nullable StateMachineKind kind, boolean started) {}

@@ -23,9 +23,10 @@ public interface ReplicaResolver {
     }
 
     /**
-     * Deletes what the state machine of a replica keeps on disk, after the replica was removed, deleted or destroyed. The
-     * state machine is closed, and no new replica of the group starts before this returns. It must be idempotent: after a
-     * crash or an exception it is called again when the host is next opened, unless the group has a new replica here.
+     * Deletes what the state machine of a replica keeps on disk, after the replica was removed, deleted or destroyed.
+     * The state machine is closed, and no new replica of the group starts before this returns. It must be idempotent:
+     * after a crash or an exception it is called again when the host is next opened, unless the group has a new replica
+     * here.
      */
     default void deleteState(long groupId, long replicaId) throws Exception {}
 }

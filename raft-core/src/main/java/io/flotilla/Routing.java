@@ -3,8 +3,8 @@ package io.flotilla;
 /** How a host handles a proposal when it does not run the group's leader. */
 public enum Routing {
     /**
-     * Forward to the leader's host, waiting for a leader if there is none. A proposal that may have been applied is
-     * never resent.
+     * Forward to the leader's host, after waiting for a leader if none is known. A proposal that may have been applied
+     * is never resent.
      */
     FORWARD,
     /** As {@link #FORWARD}, but fail immediately with {@link FlotillaException.NoLeader} if no leader is known. */

@@ -15,8 +15,8 @@ public interface StateHash {
 
     /**
      * Hashes the view and releases it. Called once, normally on a background thread while updates continue. The state
-     * machine is not closed until this method has returned, so check {@code stop} often: it is set when the check times
-     * out or the replica stops, possibly before the call. The result is then ignored.
+     * machine is not closed until this method has returned, so check {@code stop} often: that signal is set when the
+     * check times out or the replica stops, possibly before the call. The result is then ignored.
      *
      * @return 1 to 64 bytes that depend only on the replicated state
      * @throws Exception to have this replica listed in {@link ConsistencyReport#failures}; the replica keeps running

@@ -114,10 +114,12 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * As {@link #verify(long)}, and checks that the log continues the state of an on-disk state machine.
+     * As {@link #verify(long)}, and checks that the log can be replayed on top of the state of an on-disk state
+     * machine.
      *
      * @param appliedIndex the index that the state machine's {@code open} would return; 0 if it has no data
-     * @throws FlotillaException.BadDirectory if something is damaged or missing, or the replica could not start with that state
+     * @throws FlotillaException.BadDirectory if something is damaged or missing, or the replica could not start with
+     *     that state
      */
     public void verify(long groupId, long appliedIndex) {
         logs.verify(groupId, appliedIndex);

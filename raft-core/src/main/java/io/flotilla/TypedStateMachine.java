@@ -29,7 +29,8 @@ public abstract class TypedStateMachine<C, Q, R> implements StateMachine {
     protected abstract R apply(C command, long index) throws Exception;
 
     /**
-     * Returns the log entry that {@link #apply} is applying, for its {@linkplain Command#term term} and {@linkplain Command#timeMs time}.
+     * Returns the log entry that {@link #apply} is applying, for its {@linkplain Command#term term} and
+     * {@linkplain Command#timeMs time}.
      *
      * @throws IllegalStateException outside {@code apply}
      */
@@ -45,14 +46,15 @@ public abstract class TypedStateMachine<C, Q, R> implements StateMachine {
     protected abstract R query(Q query) throws Exception;
 
     /**
-     * Hashes the state for {@link Groups#checkConsistency}. Called between two commands, which wait for it; for a large
-     * state, override {@link #hashStateInBackground} instead.
+     * Hashes the state for {@link Groups#checkConsistency}. Called between two commands, and delays the second; for a
+     * large state, override {@link #hashStateInBackground} instead.
      *
-     * <p>There is no default hash, because the snapshots of equal states can differ, for example in the order of a hash map.
+     * <p>There is no default hash, because the snapshots of equal states can differ, for example in the order of a hash
+     * map.
      *
      * @return 1 to 64 bytes that depend only on the replicated state
-     * @throws Exception to have this replica listed in {@link ConsistencyReport#failures}, as the default implementation
-     *     does; the replica keeps running
+     * @throws Exception to have this replica listed in {@link ConsistencyReport#failures}, as the default
+     *     implementation does; the replica keeps running
      */
     protected byte[] hashStateNow() throws Exception {
         throw new UnsupportedOperationException(getClass().getName()

@@ -10,28 +10,32 @@ import org.jspecify.annotations.Nullable;
  * Obtain it from {@link io.flotilla.NodeHost#sessions}. It works on any host.
  *
  * <p>Thread safe, and no method blocks. Payloads are copied before a call returns, and have at most {@value
- * io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES} bytes. Each timeout includes the opening of a session. If that fails, the outcome is {@code
- * NOT_APPLIED}; while a member runs a release before 0.3, the error is {@link io.flotilla.FlotillaException.Unsupported}.
+ * io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES} bytes. Each timeout includes the opening of a session. If that
+ * fails, the outcome is {@code NOT_APPLIED}; while a member runs a release before 0.3, the error is
+ * {@link io.flotilla.FlotillaException.Unsupported}.
  */
 public interface ManagedSessions {
     /**
-     * Proposes a command, and retries it across leader changes until the deadline. It is applied at most once, and exactly once if
-     * the call succeeds. Retries can reorder proposals that are in flight together.
+     * Proposes a command, and retries it across leader changes until the deadline. It is applied at most once, and
+     * exactly once if the call succeeds. Retries can reorder proposals that are in flight together.
      *
-     * @return as {@link Session#propose(byte[], Duration)}. The outcome is {@code UNKNOWN} if the deadline passed, or the session
-     *     expired, after an attempt that may have been applied. Calling this method again could then apply the command twice;
-     *     use {@link #prepare} for commands that must be repeatable
+     * @return as {@link Session#propose(byte[], Duration)}. The outcome is {@code UNKNOWN} if the deadline passed, or
+     *     the session expired, after an attempt that may have been applied. Calling this method again could then apply
+     *     the command twice; use {@link #prepare} for commands that must be repeatable
      */
     CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout);
 
     /**
-     * Returns a command for {@link io.flotilla.NodeHost#propose(SessionCommand, Duration)}, without proposing it. It can be
-     * repeated on any host, also after this one has died, until this host has prepared {@value
-     * io.flotilla.config.Limits#SESSION_WINDOW} later ones for the group, or the group evicts the session. Propose it on this host first: that is how this
-     * host learns of an eviction.
+     * Returns a command for {@link io.flotilla.NodeHost#propose(SessionCommand, Duration)}, without proposing it. The
+     * command can be repeated on any host, even after this host has died. It stays valid until this host has prepared
+     * {@value io.flotilla.config.Limits#SESSION_WINDOW} later commands for the group, or the group evicts the session.
+     * Propose it on this host first: that is how this host learns of an eviction.
      */
     CompletableFuture<SessionCommand> prepare(long groupId, byte[] payload, Duration timeout);
 
-    /** Opens the session of {@link #propose} unless it is open. Optional: it shows in advance that the group supports sessions. */
+    /**
+     * Opens the session that {@link #propose} uses, unless it is already open. This call is optional; use it to check
+     * in advance that the group supports sessions.
+     */
     CompletableFuture<@Nullable Void> open(long groupId, Duration timeout);
 }

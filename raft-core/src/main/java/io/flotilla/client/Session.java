@@ -22,17 +22,17 @@ public interface Session {
     /**
      * Proposes a command. The payload is copied before the call returns.
      *
-     * @return the result of the only execution. Fails with {@link FlotillaException.Busy} if a proposal that is {@value
-     *     Limits#SESSION_WINDOW} commands older is still in flight; with {@link FlotillaException.SessionExpired} if the
-     *     session is closed or evicted; and with {@link FlotillaException.ResultUnavailable} if the command was applied
-     *     but its result is no longer cached. After a timeout the outcome may be unknown; use {@link #prepare} to be
-     *     able to repeat the command then
+     * @return the result of the only execution. Fails with {@link FlotillaException.Busy} if a proposal that is
+     *     {@value Limits#SESSION_WINDOW} commands older is still in flight; with
+     *     {@link FlotillaException.SessionExpired} if the session is closed or evicted; and with
+     *     {@link FlotillaException.ResultUnavailable} if the command was applied but its result is no longer cached.
+     *     After a timeout the outcome may be unknown; use {@link #prepare} to be able to repeat the command then
      */
     CompletableFuture<ProposalResult> propose(byte[] payload, Duration timeout);
 
     /**
      * Assigns a sequence number to a copy of the payload without proposing it. The command can be proposed any number
-     * of times, through any host, until this session has issued {@value Limits#SESSION_WINDOW} later ones.
+     * of times, through any host, until this session has issued {@value Limits#SESSION_WINDOW} later commands.
      *
      * @throws FlotillaException.Busy if too many proposals are in flight
      * @throws FlotillaException.SessionExpired if the session is closed
@@ -41,7 +41,8 @@ public interface Session {
     SessionCommand prepare(byte[] payload);
 
     /**
-     * Proposes or repeats a command that this session has prepared. Once it succeeds here, the group may drop its result.
+     * Proposes or repeats a command that this session has prepared. Once this call succeeds, the group may drop the
+     * command's cached result.
      *
      * @return as {@link #propose(byte[], Duration)}; fails with {@link FlotillaException.InvalidRequest} for a command
      *     of another session

@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class AdvertisedAddress {
-    /** The same limit as for names. */
+    /** The maximum length of an address in bytes, the same as for names. */
     private static final int MAX_BYTES = 255;
 
     private static final int MAX_PORT = 65_535;
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*]");
     private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
-    /** Any spelling of the address 0, also as IPv4 within IPv6. */
+    /** Matches any spelling of the all-zero address, including the IPv4-mapped IPv6 form. */
     private static final Pattern WILDCARD = Pattern.compile("\\*|[0.]+|[0:]*:([Ff]{4}:)?[0:.]*");
 
     private AdvertisedAddress() {}

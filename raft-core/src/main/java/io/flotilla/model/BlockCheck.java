@@ -33,7 +33,7 @@ final class BlockCheck {
     }
 
     /** Validates the header and entry lengths of the block at {@code offset}, and returns its length. */
-    static int structure(byte[] bytes, int offset, int available) {
+    static int validateStructure(byte[] bytes, int offset, int available) {
         check(available >= HEADER_LENGTH, "a block's length in bytes must be at least ", HEADER_LENGTH, available);
         int version = bytes[offset + VERSION_OFFSET];
         check(version == VERSION, "block version must be ", VERSION, version);
@@ -55,12 +55,12 @@ final class BlockCheck {
         check(first >= 1 && first <= Long.MAX_VALUE - count, "first index must be at least ", 1, first);
         long term = longAt(bytes, offset + TERM_OFFSET);
         check(term >= 1, "term must be at least ", 1, term);
-        entries(bytes, offset, length, count);
+        validateEntries(bytes, offset, length, count);
         return length;
     }
 
     /** Builds error messages only on failure, because this runs for every entry that is received or read. */
-    private static void entries(byte[] bytes, int offset, int length, int count) {
+    private static void validateEntries(byte[] bytes, int offset, int length, int count) {
         int position = HEADER_LENGTH;
         for (int i = 0; i < count; i++) {
             int left = length - position - ENTRY_HEADER_LENGTH;

@@ -66,7 +66,7 @@ public final class EntryBlock {
      */
     public static EntryBlock parse(byte[] bytes, int offset, int available, long groupUid) {
         Objects.checkFromIndexSize(offset, available, bytes.length);
-        int length = BlockCheck.structure(bytes, offset, available);
+        int length = BlockCheck.validateStructure(bytes, offset, available);
         int crc = BlockCheck.intAt(bytes, offset + CRC_OFFSET);
         int expected = checksum(bytes, offset, length, groupUid);
         if (crc != expected) {

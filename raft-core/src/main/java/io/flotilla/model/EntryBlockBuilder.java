@@ -20,13 +20,13 @@ public final class EntryBlockBuilder {
 
     /** Adds an entry; the payload is copied. */
     public void add(byte kind, DirectBuffer payload, int offset, int payloadLength) {
-        int start = begin(kind, payloadLength);
+        int start = beginEntry(kind, payloadLength);
         payload.getBytes(offset, scratch, start, payloadLength);
     }
 
     /** Adds an entry; the payload is copied. */
     public void add(byte kind, byte[] payload) {
-        int start = begin(kind, payload.length);
+        int start = beginEntry(kind, payload.length);
         scratch.putBytes(start, payload);
     }
 
@@ -122,7 +122,7 @@ public final class EntryBlockBuilder {
         return new EntryBlock(bytes, 0, bytes.length, count, firstIndex, term);
     }
 
-    private int begin(byte kind, int payloadLength) {
+    private int beginEntry(byte kind, int payloadLength) {
         int needed = length + EntryBlock.ENTRY_HEADER_LENGTH + payloadLength;
         if (needed > scratch.capacity()) {
             byte[] larger = new byte[BitUtil.findNextPositivePowerOfTwo(needed)];

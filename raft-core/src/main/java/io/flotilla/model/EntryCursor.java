@@ -27,7 +27,7 @@ public final class EntryCursor {
         payloadLength = 0;
     }
 
-    /** Drops the reference to the block, so that a cursor that is kept does not keep the block on the heap. */
+    /** Drops the reference to the block, so that a long-lived cursor does not keep the block on the heap. */
     public void release() {
         buffer.wrap(NO_BYTES);
         position = 0;

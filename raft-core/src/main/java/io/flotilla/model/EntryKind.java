@@ -39,7 +39,10 @@ public final class EntryKind {
         return kind == SESSION || kind == TIMED_SESSION;
     }
 
-    /** Returns 8 if the payload of this kind ends with the group time in milliseconds, little endian; otherwise 0. */
+    /**
+     * Returns the length of the timestamp that ends a payload of this kind: 8 bytes, or 0 if there is none. The
+     * timestamp is the group time in milliseconds, little endian.
+     */
     public static int timestampLength(byte kind) {
         return kind == TIMER || kind == TIMED_COMMAND || kind == TIMED_SESSION ? Long.BYTES : 0;
     }

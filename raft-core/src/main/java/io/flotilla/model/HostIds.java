@@ -15,7 +15,7 @@ public final class HostIds {
 
     private HostIds() {}
 
-    /** Returns why no host can have this id, as text that is safe to log, or null if the id is valid. */
+    /** Returns why this host id is invalid, as text that is safe to log, or null if the id is valid. */
     public static @Nullable String problem(String hostId) {
         if (hostId.length() <= MAX_LENGTH && VALID.matcher(hostId).matches()) {
             return null;

@@ -17,10 +17,13 @@ public sealed interface LocalInput {
     /** The host's heartbeat interval has passed, so a leader sends its heartbeats. */
     record HeartbeatDue() implements LocalInput {}
 
-    /** A leader sends the commit index to the members that did not get it with another message. */
+    /** Makes a leader send the commit index to the members that did not get it with another message. */
     record CommitDue() implements LocalInput {}
 
-    /** A leader sends the lowest match index to all members if it has advanced, so that they can compact their logs. */
+    /**
+     * Makes a leader send the lowest match index to all members if that index has advanced, so that they can compact
+     * their logs.
+     */
     record MatchDue() implements LocalInput {}
 
     /** Starts an election now, regardless of the timer. */
@@ -84,13 +87,16 @@ public sealed interface LocalInput {
     /** The leader is presumed dead. A follower forgets it, and so grants pre-votes again. */
     record LeaderLost() implements LocalInput {}
 
-    /** The election timeout counts as expired. */
+    /** Makes the replica act as if its election timeout had expired. */
     record ElectionDue() implements LocalInput {}
 
-    /** Messages to this replica were dropped or its connection broke. */
+    /** Messages to {@code replicaId} were dropped, or the connection to its host broke. */
     record Unreachable(long replicaId) implements LocalInput {}
 
-    /** Answers {@link Update.RangeWanted}: consecutive blocks that begin at or before {@code low}; empty when the store no longer has them. */
+    /**
+     * Answers {@link Update.RangeWanted}: consecutive blocks that begin at or before {@code low}; empty when the store
+     * no longer has them.
+     */
     record RangeRead(long member, long low, List<EntryBlock> blocks) implements LocalInput {}
 
     /** Compacts the log up to and including {@code index}. The engine has checked that those entries are not needed. */

@@ -9,7 +9,8 @@ package io.flotilla.model;
  *     another incarnation are ignored
  * @param role the current role; {@link MemberRole#LEAVING} if the replica is only in the outgoing configuration
  * @param target the role after the pending membership change; equal to {@code role} if there is none
- * @param witness whether the replica stores no payloads. This is fixed for its life, also while it joins or leaves
+ * @param witness whether the replica stores no payloads. This is fixed for the replica's lifetime, even while it joins
+ *     or leaves
  */
 public record Member(
         String hostId, String address, long storeIncarnation, MemberRole role, MemberRole target, boolean witness) {

@@ -34,9 +34,9 @@ public record Membership(
     public Membership {
         members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
         outgoing = Collections.unmodifiableSortedSet(new TreeSet<>(outgoing));
-        voters = agreed(members, MemberRole.VOTER, voters);
-        learners = agreed(members, MemberRole.LEARNER, learners);
-        witnesses = agreed(members, MemberRole.WITNESS, witnesses);
+        voters = requireConsistent(members, MemberRole.VOTER, voters);
+        learners = requireConsistent(members, MemberRole.LEARNER, learners);
+        witnesses = requireConsistent(members, MemberRole.WITNESS, witnesses);
         if (voters.isEmpty()) {
             throw new IllegalArgumentException("a group must have at least one voter");
         }
@@ -64,7 +64,7 @@ public record Membership(
             SortedMap<Long, String> learners,
             SortedMap<Long, String> witnesses,
             SortedSet<Long> outgoing) {
-        this(voters, learners, witnesses, outgoing, plain(voters, learners, witnesses, outgoing));
+        this(voters, learners, witnesses, outgoing, plainMembers(voters, learners, witnesses, outgoing));
     }
 
     /** Creates the membership of a group that uses no optional feature. */
@@ -90,9 +90,9 @@ public record Membership(
     /** Creates a membership, deriving its voters, learners and witnesses from {@code members}. */
     public static Membership of(SortedMap<Long, Member> members, SortedSet<Long> outgoing, long highestReplicaId) {
         return new Membership(
-                hosts(members, MemberRole.VOTER),
-                hosts(members, MemberRole.LEARNER),
-                hosts(members, MemberRole.WITNESS),
+                hostsWithRole(members, MemberRole.VOTER),
+                hostsWithRole(members, MemberRole.LEARNER),
+                hostsWithRole(members, MemberRole.WITNESS),
                 outgoing,
                 members,
                 highestReplicaId);
@@ -154,16 +154,16 @@ public record Membership(
                 && members.values().stream().allMatch(Member::isPlain);
     }
 
-    private static SortedMap<Long, String> agreed(
+    private static SortedMap<Long, String> requireConsistent(
             SortedMap<Long, Member> members, MemberRole role, SortedMap<Long, String> given) {
-        SortedMap<Long, String> hosts = hosts(members, role);
+        SortedMap<Long, String> hosts = hostsWithRole(members, role);
         if (!hosts.equals(given)) {
             throw new IllegalArgumentException(role.words() + " members are " + hosts + ", not " + given);
         }
         return Collections.unmodifiableSortedMap(hosts);
     }
 
-    private static SortedMap<Long, String> hosts(SortedMap<Long, Member> members, MemberRole role) {
+    private static SortedMap<Long, String> hostsWithRole(SortedMap<Long, Member> members, MemberRole role) {
         SortedMap<Long, String> hosts = new TreeMap<>();
         members.forEach((id, member) -> {
             if (member.role() == role) {
@@ -173,7 +173,7 @@ public record Membership(
         return hosts;
     }
 
-    private static SortedMap<Long, Member> plain(
+    private static SortedMap<Long, Member> plainMembers(
             SortedMap<Long, String> voters,
             SortedMap<Long, String> learners,
             SortedMap<Long, String> witnesses,

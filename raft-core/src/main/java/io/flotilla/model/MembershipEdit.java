@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public sealed interface MembershipEdit {
-    /** In place of an expected membership index: the change is unconditional. */
+    /** A special value for the expected membership index that makes the change unconditional. */
     long ANY_INDEX = -1;
 
     /** Returns every host that should be a member once this edit is applied to {@code current}. */
@@ -20,7 +20,10 @@ public sealed interface MembershipEdit {
     /** Whether the change has to wait for this member to reach its target role. */
     boolean concerns(Member member);
 
-    /** Replaces the whole membership, if its index is {@code expectedIndex} or that is {@link #ANY_INDEX}. */
+    /**
+     * Replaces the whole membership, provided that {@code expectedIndex} is the current membership index or
+     * {@link #ANY_INDEX}.
+     */
     record Replace(SortedMap<String, MemberSpec> target, long expectedIndex) implements MembershipEdit {
         @Override
         public SortedMap<String, MemberSpec> targetOf(Membership current) {

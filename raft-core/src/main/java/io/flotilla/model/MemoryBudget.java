@@ -3,7 +3,7 @@ package io.flotilla.model;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A limit on bytes that many groups share, such as those of proposals or of received frames. Thread safe.
+ * A byte limit shared by many groups, for example for proposals or received frames. Thread safe.
  *
  * @hidden internal
  */

@@ -18,7 +18,7 @@ public sealed interface Message {
 
     long groupId();
 
-    /** Identity of the group's incarnation. A receiver drops messages for another one. */
+    /** Identity of the group's incarnation. A receiver drops messages for any other incarnation. */
     long groupUid();
 
     long from();
@@ -27,7 +27,7 @@ public sealed interface Message {
 
     long term();
 
-    /** Reveals the sender's term, vote or log, and is held until that is durable. */
+    /** A message that reveals the sender's term, vote or log. It is held back until that state is durable. */
     sealed interface AfterPersist extends Message {}
 
     /** May be sent without waiting for a log write (thesis §10.2.1). */
@@ -227,8 +227,9 @@ public sealed interface Message {
     }
 
     /**
-     * Notifies a host that it is a member, and of its replica id. It is repeated until that replica responds. It is
-     * valid only for {@code store}, so that a host that has lost its disk does not start its former replica again.
+     * Notifies a host that it is a member, and gives its replica id. The message is repeated until that replica
+     * responds. It is valid only for {@code store}, so that a host that has lost its disk does not start its former
+     * replica again.
      *
      * @param store the store incarnation that the membership records for the member
      */

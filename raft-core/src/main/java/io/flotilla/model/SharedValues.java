@@ -4,8 +4,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
 
 /**
- * A small cache that lets groups with equal members share one immutable value. That saves heap, and cache misses when
- * many groups are busy. A collision only costs the sharing, so behaviour does not depend on it. Internal; thread safe.
+ * A small cache that lets groups with equal members share one immutable value. That saves heap, and avoids CPU cache
+ * misses when many groups are busy. A collision only prevents sharing, and never changes behaviour. Internal; thread
+ * safe.
  *
  * @hidden internal
  */

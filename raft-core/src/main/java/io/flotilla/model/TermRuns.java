@@ -16,15 +16,15 @@ public final class TermRuns {
 
     private long startTerm;
 
-    /** The further runs, as pairs of first index and term. */
+    /** The runs after the first, as pairs of first index and term. */
     private long[] runs = NONE;
 
-    /** Number of further runs. */
+    /** The number of runs after the first. */
     private int count;
 
     private long lastIndex;
     private long lastTerm;
-    /** Where the last of the further runs begins; 0 without one. */
+    /** The first index of the last run; 0 if there is only one run. */
     private long lastRunStart;
 
     /** Creates an empty log that starts after entry {@code (index, term)}; {@code (0, 0)} for a new log. */
@@ -70,7 +70,10 @@ public final class TermRuns {
         return index >= lastRunStart ? lastTerm : term(runOf(index));
     }
 
-    /** The largest index at or below {@code index} whose term is at most {@code term}; never below {@code firstIndex - 1}. */
+    /**
+     * The largest index at or below {@code index} whose term is at most {@code term}; never below
+     * {@code firstIndex - 1}.
+     */
     public long lastIndexWithTermAtMost(long index, long term) {
         long position = Math.min(index, lastIndex);
         int run = runOf(Math.max(position, start));
@@ -136,7 +139,7 @@ public final class TermRuns {
         lastTerm = term;
     }
 
-    /** Where run {@code i} of {@code [0, count]} begins; the first is the one of {@link #start}. */
+    /** The first index of run {@code i}, for {@code i} in {@code [0, count]}. Run 0 begins at {@link #start}. */
     private long start(int i) {
         return i == 0 ? start : runs[(i - 1) * STRIDE];
     }

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class Update {
-    /** Entries that a member needs and that are no longer in memory: {@code [low, high)}, at least one block, about {@code maxBytes}. */
+    /**
+     * Asks for the entries {@code [low, high)}, which a member needs and which are no longer in memory. The read
+     * returns at least one block, and up to about {@code maxBytes}.
+     */
     public record RangeWanted(long member, long low, long high, int maxBytes) {}
 
     /** Callers waiting under {@code readId} may read once {@code index} is applied. */
@@ -54,19 +57,19 @@ public final class Update {
     /** Highest index that is committed and locally durable: everything up to it may be applied. Never decreases. */
     public long applyTo;
 
-    /** Reads that have their index. */
+    /** Reads whose read index is now known. */
     public List<ReadReady> reads = List.of();
 
-    /** Reads that cannot be served: no leader, or leadership was lost. By readId. */
+    /** The ids of reads that cannot be served, because there is no leader or leadership was lost. */
     public List<Long> readsDropped = List.of();
 
     /** Ranges to read from the store, answered by {@link LocalInput.RangeRead}. */
     public List<RangeWanted> ranges = List.of();
 
-    /** How a transfer ended; null when none did. */
+    /** How a leadership transfer ended; null if no transfer ended. */
     public @Nullable TransferEnded transfer;
 
-    /** Why a {@link LocalInput.Reconfigure} was refused; null when none was. */
+    /** Why a {@link LocalInput.Reconfigure} was refused; null if nothing was refused. */
     public @Nullable ChangeRefused changeRefused;
 
     /**
@@ -74,7 +77,7 @@ public final class Update {
      */
     public List<Long> snapshotsWanted = List.of();
 
-    /** The leader has a snapshot that this replica needs; null when there was no offer. */
+    /** The leader's offer of a snapshot that this replica needs; null if there was no offer. */
     public Message.@Nullable SnapshotOffer snapshotOffer;
 
     /** Whether this replica was permanently removed from the group. */
@@ -86,7 +89,8 @@ public final class Update {
     /** True if role, term or known leader changed since the last update. */
     public boolean leadershipChanged;
 
-    // Those four lists are usually empty, and then are shared: reading a list per replica would cost a cache miss.
+    // Adds to {@link #reads}. This method and the next three allocate their lists lazily. The lists are usually empty,
+    // and sharing one empty list avoids a cache miss per replica.
 
     public void addRead(ReadReady read) {
         reads = with(reads, read);
