@@ -150,7 +150,7 @@ public final class Engine {
         workers.create(context);
         this.dispatcher = new InboundDispatcher(
                 this, new PeerRecords(incarnations, addresses, rollbackDetector, workers), processIncarnation);
-        rollbackDetector.begin(store);
+        rollbackDetector.persistOpening(store);
         transport.start(dispatcher);
         AgentRunner configured = config.agentRunner();
         this.threads = configured != null ? configured : new ThreadRunner(clock, "flotilla-" + config.hostId());
@@ -189,9 +189,9 @@ public final class Engine {
     private void startAgents(EngineConfig config, boolean mayHost) {
         AgentRunner loop = config.hostOnEventLoop() && mayHost ? transport.eventLoopRunner() : null;
         AgentRunner.Running writer = threads.start(logWriter, this::onAgentFailure);
-        logWriter.runBy(writer);
+        logWriter.setAgentHandle(writer);
         AgentRunner.Running reader = threads.start(logReader, this::onAgentFailure);
-        logReader.runBy(reader);
+        logReader.setAgentHandle(reader);
         storeRuns.add(writer);
         storeRuns.add(reader);
         applyPool.start(threads, this::onAgentFailure);
@@ -204,7 +204,7 @@ public final class Engine {
         for (StepWorker worker : workers.all()) {
             AgentRunner.Running run = (loop != null ? loop : threads).start(worker, this::onAgentFailure);
             stepRuns.add(run);
-            worker.runBy(run::wake);
+            worker.setAgentHandle(run::wake);
         }
     }
 
@@ -213,7 +213,7 @@ public final class Engine {
         return threads.start(agent, (dead, cause) -> LOG.error("agent {} died", dead.roleName(), cause));
     }
 
-    /** Disables the whole host, because it cannot work without one of its agents. */
+    /** Disables the whole host, because the host needs every one of its agents. */
     private void onAgentFailure(EngineAgent agent, Throwable cause) {
         String text = "agent " + agent.roleName() + " died: " + cause;
         LOG.error("{}; all replicas on this host are disabled", text, cause);
@@ -222,26 +222,28 @@ public final class Engine {
             if (worker != agent) {
                 worker.post(new WorkerEvent.Fenced(text));
             } else {
-                worker.die(text, new FlotillaException.Unavailable(Outcome.UNKNOWN, text, cause));
+                worker.onCrash(text, new FlotillaException.Unavailable(Outcome.UNKNOWN, text, cause));
             }
         }
     }
 
     /** Records that this host waits for an invitation to the group. */
-    public void expect(long groupId) {
+    public void expectInvitation(long groupId) {
         joinRecord.set();
         workers.of(groupId).submit(new Control.Expect(groupId));
     }
 
     /**
      * Persists that peers have invited this store, or accepted it in place of a lost store. Peers then keep accepting
-     * its handshake, even when all its remaining replicas are initial members.
+     * this host's handshake, even when all of the host's remaining replicas are initial members.
      */
     public void onJoined() {
         joinRecord.persist();
     }
 
-    /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
+    /**
+     * Records that this host runs an initial member of a group whose other initial members are on {@code otherHosts}.
+     */
     public void onBootstrapped(List<String> otherHosts) {
         rollbackDetector.onBootstrapped(otherHosts);
     }
@@ -251,8 +253,11 @@ public final class Engine {
         return rollbackDetector.isSplitBrain();
     }
 
-    /** Whether peers may accept this store although they have pinned a different store for this host. */
-    boolean joins() {
+    /**
+     * Whether peers may accept this host's log store although they have persisted a different store incarnation for
+     * this host.
+     */
+    boolean mayReplacePinnedStore() {
         return joinRecord.isSet() || (joinsUntilBootstrap && !rollbackDetector.hasBootstrapped());
     }
 
@@ -268,7 +273,7 @@ public final class Engine {
         return clock;
     }
 
-    /** The feature bits for hibernation and support. */
+    /** The handshake's feature bits for hibernation and for support (relying on pulses instead of heartbeats). */
     long livenessFeatures() {
         return context.config().hibernation()
                 ? Handshake.HIBERNATION | (context.limits().support() ? Handshake.SUPPORT : 0)
@@ -289,13 +294,13 @@ public final class Engine {
         return transfers.hasQueuedRecoveries();
     }
 
-    public DestroyedGroups destroyed() {
+    public DestroyedGroups destroyedGroups() {
         return destroyed;
     }
 
     /** Runs user code that may block for long; false if the queue is full or the host is closing. */
     public boolean runBlocking(Runnable work) {
-        return transfers.recover(work);
+        return transfers.submitRecovery(work);
     }
 
     /** Queues the hash of a consistency check; false if the queue is full or the host is closing. */
@@ -303,7 +308,7 @@ public final class Engine {
         return context.hashThreads().offer(hash);
     }
 
-    /** Runs a computation on an apply thread, or on this one if the pool is full or stopped. */
+    /** Runs a computation on an apply thread, or on the calling thread if the pool is full or stopped. */
     public void runOnPool(Runnable work) {
         if (!applyPool.offer(work)) {
             work.run();
@@ -348,11 +353,11 @@ public final class Engine {
     }
 
     /**
-     * Why no replica can be started; null if replicas can be started. A rollback is not fatal: the replicas start, but
-     * stay disabled.
+     * Why no replica can be started; null if replicas can be started. A rollback of the log store is not fatal: the
+     * replicas start, but stay disabled.
      */
     public @Nullable String fatalFailure() {
-        return failure != null ? failure : logWriter.fenced();
+        return failure != null ? failure : logWriter.fenceReason();
     }
 
     /** Whether this host should be given leaderships: a leader with a full or stalled store blocks its group. */
@@ -363,17 +368,17 @@ public final class Engine {
     /** How long the oldest pending write has waited for the log store, in milliseconds; 0 while the disk is full. */
     public long pendingWriteAgeMs() {
         return TimeUnit.NANOSECONDS.toMillis(Math.max(
-                logWriter.savingForNs(),
+                logWriter.currentCommitAgeNs(),
                 isStoreFull() ? 0 : context.storeStall().longestNs()));
     }
 
     /** Describes each call into user code that has not returned in time. */
     public List<String> describeStuckCalls() {
-        List<String> text = applyPool.stuck();
-        text.addAll(readPool.stuck());
-        text.addAll(snapshotThreads.pool().stuck());
-        text.addAll(context.hashThreads().stuck());
-        text.addAll(transfers.stuck());
+        List<String> text = applyPool.describeStuckTasks();
+        text.addAll(readPool.describeStuckTasks());
+        text.addAll(snapshotThreads.pool().describeStuckTasks());
+        text.addAll(context.hashThreads().describeStuckTasks());
+        text.addAll(transfers.describeStuckTasks());
         return text;
     }
 
@@ -387,14 +392,14 @@ public final class Engine {
         return all;
     }
 
-    /** The gauges of pending work that are not 0, by name. Step workers update theirs about once a second. */
+    /** The non-zero gauges of pending work, by name. Step workers update their gauges about once a second. */
     public SortedMap<String, Long> gauges() {
         Gauges all = new Gauges();
         for (StepWorker worker : workers.all()) {
-            worker.counters().load().published().forEach(all::add);
+            worker.counters().gauges().published().forEach(all::add);
         }
         all.add("memory_lent_bytes", memory.reservedBytes());
-        all.add("user_work", applyPool.waiting() + readPool.waiting());
+        all.add("user_work", applyPool.queuedCount() + readPool.queuedCount());
         all.publish();
         return all.published();
     }
@@ -436,7 +441,7 @@ public final class Engine {
      */
     public boolean close(CompletableFuture<?> starts, List<Runnable> lastWork) {
         EngineShutdown shutdown =
-                new EngineShutdown(context, threads, ActiveReplicas.stopped("host " + identity.hostId()));
+                new EngineShutdown(context, threads, ActiveReplicas.stoppedError("host " + identity.hostId()));
         shutdown.awaitStarts(starts);
         shutdown.awaitDrain(workers.drain(Limits.MAX_TIMEOUT.toNanos(), false));
         boolean ended = shutdown.stopAgents(stepRuns);

@@ -31,7 +31,8 @@ import java.util.function.Predicate;
  *
  * @param remoteLimit limits host calls, and requests for groups with no local replica
  * @param periodicHostMessages sends periodic host-level messages to peers; called by one worker
- * @param awaitsStore whether the messages of a host are dropped until the log store has recorded its restart
+ * @param awaitsStore whether a peer's messages are being dropped because the local log store has yet to record the
+ *     peer's restart
  */
 record EngineContext(
         EngineConfig config,

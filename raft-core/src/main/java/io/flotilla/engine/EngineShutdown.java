@@ -29,7 +29,7 @@ final class EngineShutdown {
 
     private final EngineContext context;
     private final AgentRunner threads;
-    /** The failure of the calls that are still in flight. */
+    /** The error with which the calls still in flight are failed. */
     private final FlotillaException cause;
 
     EngineShutdown(EngineContext context, AgentRunner threads, FlotillaException cause) {
@@ -54,14 +54,14 @@ final class EngineShutdown {
     boolean stopAgents(List<AgentRunner.Running> agents) {
         boolean ended = true;
         for (AgentRunner.Running agent : agents) {
-            ended &= attempt(
+            ended &= tryStep(
                     "stop a thread", () -> Uninterruptible.await(context.clock(), STOP_TIMEOUT_MS, agent::stop));
         }
         return ended;
     }
 
     void closeTransport() {
-        run("close the transport", context.transport()::close);
+        runStep("close the transport", context.transport()::close);
     }
 
     /**
@@ -70,14 +70,14 @@ final class EngineShutdown {
      */
     void stopUserCode(List<Runnable> closeMachines) {
         boolean ended =
-                attempt("stop snapshots", () -> context.snapshotThreads().stop(STOP_TIMEOUT_MS, cause));
-        ended &= attempt("stop snapshot transfers", () -> context.transfers().stop(STOP_TIMEOUT_MS, cause));
-        ended &= attempt("stop hashes", () -> context.hashThreads().stop(STOP_TIMEOUT_MS, cause));
-        ended &= attempt("stop lookups", () -> context.readPool().stop(STOP_TIMEOUT_MS, cause));
-        if (!await(submit(closeMachines, context.applyPool()), STOP_TIMEOUT_MS)) {
+                tryStep("stop snapshots", () -> context.snapshotThreads().stop(STOP_TIMEOUT_MS, cause));
+        ended &= tryStep("stop snapshot transfers", () -> context.transfers().stop(STOP_TIMEOUT_MS, cause));
+        ended &= tryStep("stop hashes", () -> context.hashThreads().stop(STOP_TIMEOUT_MS, cause));
+        ended &= tryStep("stop lookups", () -> context.readPool().stop(STOP_TIMEOUT_MS, cause));
+        if (!await(submitCloseTasks(closeMachines, context.applyPool()), STOP_TIMEOUT_MS)) {
             LOG.error("not every state machine was closed in time");
         }
-        ended &= attempt("stop the apply threads", () -> context.applyPool().stop(STOP_TIMEOUT_MS, cause));
+        ended &= tryStep("stop the apply threads", () -> context.applyPool().stop(STOP_TIMEOUT_MS, cause));
         if (!ended) {
             LOG.error("abandoning threads that are stuck in user code");
         }
@@ -87,7 +87,7 @@ final class EngineShutdown {
      * Closes the state machines in a few shared tasks, because the pool's queue may be too small for one task per
      * replica.
      */
-    private static CompletableFuture<?> submit(List<Runnable> closeMachines, ApplyPool pool) {
+    private static CompletableFuture<?> submitCloseTasks(List<Runnable> closeMachines, ApplyPool pool) {
         List<CompletableFuture<@Nullable Void>> tasks = new ArrayList<>();
         Queue<Runnable> remaining = new ConcurrentLinkedQueue<>(closeMachines);
         for (int i = 0; i < Math.min(closeMachines.size(), CLOSING_TASKS); i++) {
@@ -110,7 +110,7 @@ final class EngineShutdown {
     /** Fails the calls that are still in flight. The workers' threads must have been stopped. */
     void failCalls(List<StepWorker> workers) {
         for (StepWorker worker : workers) {
-            run("fail the calls of " + worker.roleName(), () -> worker.close(cause));
+            runStep("fail the calls of " + worker.roleName(), () -> worker.close(cause));
         }
     }
 
@@ -126,15 +126,15 @@ final class EngineShutdown {
         return Uninterruptible.await(context.clock(), timeoutMs, remainingMs -> threads.await(future, remainingMs));
     }
 
-    private static void run(String action, Runnable step) {
-        attempt(action, () -> {
+    private static void runStep(String action, Runnable step) {
+        tryStep(action, () -> {
             step.run();
             return true;
         });
     }
 
     /** Returns the result of the step, or false if it throws. */
-    private static boolean attempt(String action, BooleanSupplier step) {
+    private static boolean tryStep(String action, BooleanSupplier step) {
         try {
             return step.getAsBoolean();
         } catch (RuntimeException e) {

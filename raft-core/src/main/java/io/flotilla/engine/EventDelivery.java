@@ -10,7 +10,7 @@ import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
 import java.util.List;
 
-/** Passes the events that other threads post to the parts of a step worker. Owned by that worker. */
+/** Delivers events posted by other threads to a step worker's components. Owned by that worker. */
 record EventDelivery(WorkerParts parts, PeerEvents peers) {
     void deliver(WorkerEvent event) {
         if (event instanceof WorkerEvent.Durable durable) {
@@ -18,7 +18,7 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
         } else if (event instanceof WorkerEvent.Applied applied) {
             onApplied(applied.task());
         } else if (event instanceof WorkerEvent.Captured captured) {
-            parts.saves.onCaptured(captured.task());
+            parts.snapshotScheduler.onCaptured(captured.task());
         } else if (event instanceof WorkerEvent.Offered offered) {
             parts.snapshotFetcher.begin(offered.replica(), offered.offer(), offered.fromHost());
         } else if (event instanceof WorkerEvent.ChunkStored stored) {
@@ -26,10 +26,10 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
         } else if (event instanceof WorkerEvent.Damaged damaged) {
             parts.snapshotSender.onDamaged(damaged.replica(), damaged.snapshot());
         } else if (event instanceof WorkerEvent.Saved saved) {
-            parts.saves.onSaved(saved.work(), parts.timers.protocolNowNs());
+            parts.snapshotScheduler.onSaved(saved.work(), parts.timers.protocolNowNs());
             parts.lifecycle.finishStops();
         } else if (event instanceof WorkerEvent.SnapshotThreadFreed) {
-            parts.saves.onThreadFreed();
+            parts.snapshotScheduler.onThreadFreed();
         } else if (event instanceof WorkerEvent.Range range) {
             parts.groups.onRange(range);
         } else if (event instanceof WorkerEvent.SendHostMessage tell) {
@@ -67,13 +67,13 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
         parts.writes.finish(task);
     }
 
-    /** An apply task has finished. Its replica may have been stopped in the meantime. */
+    /** Handles a finished apply task, whose replica may have been stopped in the meantime. */
     private void onApplied(ApplyTask task) {
         Replica replica = task.replica();
         boolean synced = task.isSync(); // read before the replica reuses the task
         String problem = task.syncProblem();
-        if (parts.groups.isHere(replica)) {
-            parts.groups.guarded(replica, task, Replica::onApplied);
+        if (parts.groups.contains(replica)) {
+            parts.groups.runGuarded(replica, task, Replica::onApplied);
             parts.groups.touch(replica);
         } else {
             replica.onApplied(task, parts.timers.protocolNowNs());

@@ -44,7 +44,7 @@ record FrameDelivery(WorkerParts parts) {
         if (replica == null) {
             parts.server.refuse(request, fromHost, new FlotillaException.NoLeader(request.groupId()));
         } else if (request instanceof HostRequest.SnapshotChunk chunk) {
-            parts.snapshotSender.accept(chunk, fromHost, replica);
+            parts.snapshotSender.serveChunk(chunk, fromHost, replica);
         } else if (request instanceof HostRequest.SnapshotWanted wanted && replica.failure() == null) {
             replica.offers().onWanted(wanted, fromHost);
             parts.groups.touch(replica);
@@ -66,15 +66,16 @@ record FrameDelivery(WorkerParts parts) {
             return;
         }
         if (message instanceof Message.TimeoutNow && replica.handle().isStuck()) {
-            return; // the transfer fails, because this replica would complete no proposal as the leader
+            // Let the transfer fail: with a stuck state machine, this replica could complete no proposal as leader.
+            return;
         }
         if (parts.memberChecks.isAuthentic(replica, message, batch)) {
             if (!parts.groups.hasMemoryFor(replica, message) || !parts.hibernation.onMessage(replica, message)) {
                 return;
             }
             parts.groups.receive(replica, message);
-        } else if (replica.isForFormer(message, batch.fromHost)) {
-            parts.groups.guarded(replica, (r, now) -> r.onMessageForFormer(message, now));
+        } else if (replica.isForFormerReplica(message, batch.fromHost)) {
+            parts.groups.runGuarded(replica, (r, now) -> r.onMessageForFormerReplica(message, now));
         } else {
             return;
         }

@@ -45,7 +45,9 @@ final class InboundDispatcher implements TransportListener {
         this.processIncarnation = processIncarnation;
     }
 
-    /** Frames dropped because the inbox was full, or the sender's store incarnation is not persisted yet. */
+    /**
+     * The number of frames dropped because the inbox was full, or the sender's store incarnation is not persisted yet.
+     */
     long framesDropped() {
         return framesDropped.get();
     }
@@ -70,11 +72,11 @@ final class InboundDispatcher implements TransportListener {
                         | engine.livenessFeatures()
                         | engine.sessionFeatures()
                         | GroupFeatures.known()
-                        | (engine.joins() ? Handshake.JOINS : 0),
+                        | (engine.mayReplacePinnedStore() ? Handshake.JOINS : 0),
                 hostId,
-                engine.addresses().own(),
+                engine.addresses().ownAddress(),
                 engine.rollbackDetector().position(),
-                engine.rollbackDetector().seen(hostId)));
+                engine.rollbackDetector().lastSeenPosition(hostId)));
     }
 
     @Override
@@ -91,9 +93,9 @@ final class InboundDispatcher implements TransportListener {
         } catch (BadFrameException e) {
             throw new HandshakeRefusedException(Reason.MALFORMED, String.valueOf(e.getMessage()));
         }
-        validate(remote, expectedHostId, certifiedHostId);
+        validatePeer(remote, expectedHostId, certifiedHostId);
         String hostId = remote.hostId();
-        Long pinned = engine.incarnations().known(hostId);
+        Long pinned = engine.incarnations().pinnedOrPendingStore(hostId);
         boolean joins = (remote.features() & Handshake.JOINS) != 0;
         if (pinned != null && pinned != remote.storeIncarnation() && !joins) {
             engine.refusedHosts()
@@ -115,10 +117,11 @@ final class InboundDispatcher implements TransportListener {
         if (expectedHostId == null) {
             workers.postToAll(new WorkerEvent.ResponsesLost(hostId));
         }
-        return hostId.intern(); // compared for every message with the names of members, which are interned too
+        // Every message compares this id with the members' host ids, which are interned too.
+        return hostId.intern();
     }
 
-    private void validate(Handshake remote, @Nullable String expectedHostId, @Nullable String certifiedHostId)
+    private void validatePeer(Handshake remote, @Nullable String expectedHostId, @Nullable String certifiedHostId)
             throws HandshakeRefusedException {
         if (remote.minVersion() > Handshake.PROTOCOL_VERSION || remote.maxVersion() < Handshake.PROTOCOL_VERSION) {
             throw new HandshakeRefusedException(
@@ -193,7 +196,7 @@ final class InboundDispatcher implements TransportListener {
                 message -> batchFor(batches, from, length, workers.numberOf(message.groupId()))
                         .messages
                         .add(message));
-        offer(batches);
+        offerToWorkers(batches);
     }
 
     private InboundBatch batchFor(@Nullable InboundBatch[] batches, String from, int length, int worker) {
@@ -218,7 +221,7 @@ final class InboundDispatcher implements TransportListener {
                 request -> batchFor(batches, from, length, workers.numberOf(request.groupId()))
                         .requests
                         .add(request));
-        offer(batches);
+        offerToWorkers(batches);
     }
 
     private void onResponses(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
@@ -229,10 +232,10 @@ final class InboundDispatcher implements TransportListener {
                 batchFor(batches, from, length, worker).responses.add(response);
             }
         });
-        offer(batches);
+        offerToWorkers(batches);
     }
 
-    private void offer(@Nullable InboundBatch[] batches) {
+    private void offerToWorkers(@Nullable InboundBatch[] batches) {
         for (int i = 0; i < batches.length; i++) {
             InboundBatch batch = batches[i];
             if (batch != null && !workers.get(i).offer(batch)) {

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class JoinRecord {
     private final HostIdentity identity;
     private final StepWorkers workers;
-    /** Whether the record that keeps {@link #joins} set across restarts exists or is being written. */
+    /** Whether the metadata record is written or being written. It keeps {@link #joins} set across restarts. */
     private final AtomicBoolean recorded;
 
     private volatile boolean joins;
@@ -31,7 +31,7 @@ final class JoinRecord {
         return joins;
     }
 
-    /** Sets the flag until the next restart. */
+    /** Sets {@link #joins} in memory only, so it lasts until the next restart. */
     void set() {
         joins = true;
     }

@@ -46,8 +46,8 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     }
 
     /**
-     * Repeats what peers must learn even if a frame is lost: which of their stores is pinned here, and the features of the
-     * hosts that are down, which cannot announce them. Called about once a second.
+     * Resends two announcements, in case a frame was lost: the store incarnation that this host has persisted for each
+     * peer, and the features of hosts that are down and cannot announce their own. Called about once a second.
      */
     void repeatAnnouncements() {
         Map<String, Transport.ConnectionInfo> connections =

@@ -11,10 +11,12 @@ import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.spi.WriteBatch;
 import org.jspecify.annotations.Nullable;
 
-/** Persists what handshakes and host messages say about peers: store incarnations, features and addresses. Thread safe. */
+/**
+ * Persists what handshakes and host messages say about peers: store incarnations, features and addresses. Thread safe.
+ */
 record PeerRecords(
         PeerIncarnations incarnations, AddressBook addresses, RollbackDetector rollbackDetector, StepWorkers workers) {
-    /** A peer's handshake was accepted. */
+    /** Called when a peer's handshake was accepted. */
     void onHandshake(Handshake remote) {
         String hostId = remote.hostId();
         if (incarnations.featuresOf(hostId) != remote.features()) {
@@ -39,8 +41,8 @@ record PeerRecords(
     }
 
     /**
-     * Records that a peer has pinned this host's store. Replicas that wait for that peer start once the record is
-     * durable.
+     * Records that a peer has persisted this host's store incarnation. Replicas that wait for that peer start once the
+     * record is durable.
      */
     void onPinnedBy(String hostId, long incarnation) {
         incarnations.onKnownBy(hostId, incarnation);
@@ -53,7 +55,7 @@ record PeerRecords(
         }
     }
 
-    /** A peer reports the features of a third host. */
+    /** Called when a peer reports the features of a third host. */
     void onFeatures(HostMessage.PeerFeatures report) {
         if (!incarnations.isOwn(report.hostId())) {
             saveIfAny(incarnations.reports().onReport(report));

@@ -9,11 +9,11 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
     /** When the worker must run again if no input arrives. */
     long nextDeadlineNs() {
         boolean callersWait = !parts.router.isEmpty()
-                || parts.snapshotSender.anyWaiting()
+                || parts.snapshotSender.hasDelayedChunks()
                 || parts.drainer.hasWaiters()
                 || parts.hibernation.hasBacklog()
-                || parts.admission.waiting() > 0;
-        boolean loaded = parts.counters.load().isLoaded() || parts.memberStarts.hasWork();
+                || parts.admission.waitingCount() > 0;
+        boolean loaded = parts.counters.gauges().hasNonZeroValue() || parts.memberStarts.hasWork();
         return Math.min(
                 parts.groupTimers.nextDueNs(),
                 parts.timers.nextDeadlineNs(parts.groups, callersWait, loaded, parts.hibernation.nextBeatNs()));
@@ -21,48 +21,48 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
 
     @Override
     public void checkDeadlines() {
-        parts.admission.takeLate().forEach(parts.router::submit);
+        parts.admission.takeExpired().forEach(parts.router::submit);
         parts.router.poll();
         parts.snapshotSender.sendDue();
         parts.drainer.poll();
-        parts.hibernation.admitQueued();
+        parts.hibernation.wakeQueued();
     }
 
     @Override
     public void runHousekeeping() {
         long nowNs = parts.timers.nowNs();
-        parts.context.applyPool().watch(nowNs);
-        parts.context.readPool().watch(nowNs);
-        parts.context.snapshotThreads().pool().watch(nowNs);
-        parts.context.hashThreads().watch(nowNs);
-        parts.context.transfers().watch(nowNs);
+        parts.context.applyPool().checkForStuckTasks(nowNs);
+        parts.context.readPool().checkForStuckTasks(nowNs);
+        parts.context.snapshotThreads().pool().checkForStuckTasks(nowNs);
+        parts.context.hashThreads().checkForStuckTasks(nowNs);
+        parts.context.transfers().checkForStuckTasks(nowNs);
         if (parts.number == 0) {
             parts.context.periodicHostMessages().accept(parts.outbound);
             peers.repeatAnnouncements();
         }
         parts.memberStarts.runHousekeeping();
-        parts.saves.onThreadFreed();
+        parts.snapshotScheduler.onThreadFreed();
         parts.snapshotSender.runHousekeeping();
-        parts.drainer.repeat();
+        parts.drainer.repeatDrain();
         parts.compaction.syncNext();
         parts.snapshotFetcher.runHousekeeping();
-        parts.lifecycle.installs().runHousekeeping(nowNs);
+        parts.lifecycle.installer().runHousekeeping(nowNs);
         publishGauges();
     }
 
     private void publishGauges() {
-        Gauges load = parts.counters.load();
+        Gauges load = parts.counters.gauges();
         load.add("inbound_bytes", parts.inbox.frameBytes());
-        load.add("queued_requests", parts.admission.waiting());
+        load.add("queued_requests", parts.admission.waitingCount());
         parts.router.reportGauges(load);
         load.add("write_batches", parts.writes.inFlight());
-        load.add("user_work", parts.userCode.waiting());
-        load.add("timers_left_over", parts.groups.timersLeftOver());
+        load.add("user_work", parts.userCode.bufferedCount());
+        load.add("timers_left_over", parts.groups.leakedTimerCount());
         parts.groups.reportGauges(load);
         parts.lifecycle.reportGauges(load);
-        parts.saves.reportGauges(load);
+        parts.snapshotScheduler.reportGauges(load);
         load.publish();
-        parts.counters.setSuspended(parts.groups.suspended());
+        parts.counters.setSuspended(parts.groups.suspendedCount());
     }
 
     @Override
@@ -98,6 +98,6 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
 
     @Override
     public void beat(boolean storeStalled) {
-        parts.hibernation.beat(storeStalled);
+        parts.hibernation.onHeartbeatInterval(storeStalled);
     }
 }

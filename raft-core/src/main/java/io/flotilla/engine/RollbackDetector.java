@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 final class RollbackDetector implements LogWriter.Companion {
     private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
     private static final long PERIOD_NS = 1_000_000_000L;
-    /** The key of the record that names the peer that proved a rollback. */
+    /** The key of the rollback record, which names the peer that revealed the rollback. */
     private static final String ROLLBACK_KEY = "went-back";
 
     private final StepWorkers workers;
@@ -62,17 +62,17 @@ final class RollbackDetector implements LogWriter.Companion {
 
     /** The other initial members of each group that this store has bootstrapped. Guarded by this. */
     private final Set<List<String>> bootstrapped = new LinkedHashSet<>();
-    /** A peer that knew this host with another store; null if none has connected. Guarded by this. */
+    /** A peer that remembers an earlier log store of this host; null if none has connected. Guarded by this. */
     private @Nullable SeenRecord formerStore;
 
     /** The commit count of this host's store. This field and the following fields are owned by the log writer. */
     private long commits;
 
     private long notedNs;
-    /** The position that is being written; null if none is. */
+    /** The store position that is being written; null if there is no such write. */
     private @Nullable StorePoint writing;
 
-    /** @param openingId a random id for this opening of the store */
+    /** @param openingId a random id for this opening (run) of the store */
     RollbackDetector(
             StepWorkers workers,
             PeerIncarnations incarnations,
@@ -89,32 +89,32 @@ final class RollbackDetector implements LogWriter.Companion {
         this.hostId = identity.hostId();
         this.history = new StoreHistory(records, identity.storeIncarnation(), openingId);
         this.seen = new SeenStores(records);
-        this.commits = history.beginning().commits();
+        this.commits = history.firstPosition().commits();
         this.notedNs = nowNs;
         byte[] record = records.get(ROLLBACK_KEY);
         if (record != null) {
             SeenRecord contradiction = HostIdentity.decode(ROLLBACK_KEY, record, SeenRecord.class);
-            rollbackReason = ownFailure(contradiction.hostId(), contradiction.point());
+            rollbackReason = ownRollbackReason(contradiction.hostId(), contradiction.point());
         }
     }
 
     /**
-     * Persists this opening before any peer learns of it. Blocks for a commit. On a full disk, the host becomes active
-     * once there is space.
+     * Persists this opening (run) of the log store before any peer learns of it. Blocks for a commit. On a full disk,
+     * the host becomes active once there is space.
      */
-    void begin(LogDb store) throws LogDbException {
+    void persistOpening(LogDb store) throws LogDbException {
         String before = rollbackReason;
         if (before != null) {
             disableHost(before);
             return;
         }
-        StorePoint beginning = history.beginning();
+        StorePoint beginning = history.firstPosition();
         try {
             store.save(history.firstCommit());
             history.onRecorded(beginning);
         } catch (StoreFullException e) {
             LOG.error("{}: {}", diskFullMessage(), e.getMessage());
-            workers.saveRecord(StoreHistory.record(beginning), () -> history.onRecorded(beginning));
+            workers.saveRecord(StoreHistory.positionWrite(beginning), () -> history.onRecorded(beginning));
         }
     }
 
@@ -129,10 +129,13 @@ final class RollbackDetector implements LogWriter.Companion {
         return splitBrain;
     }
 
-    /** Whether this host runs an initial member whose peers all know this store as the first one of its host. */
+    /**
+     * Whether this host runs an initial member whose peers have all recorded the current log store as this host's
+     * first.
+     */
     synchronized boolean hasBootstrapped() {
         return bootstrapped.stream()
-                .anyMatch(hosts -> incarnations.missing(hosts).isEmpty());
+                .anyMatch(hosts -> incarnations.hostsYetToPin(hosts).isEmpty());
     }
 
     /** The persisted position of this host's store. */
@@ -140,12 +143,15 @@ final class RollbackDetector implements LogWriter.Companion {
         return history.position();
     }
 
-    /** The last position seen of a peer's store. */
-    StorePoint seen(String otherHostId) {
-        return seen.seen(otherHostId);
+    /** The last position that this host has seen for a peer's store. */
+    StorePoint lastSeenPosition(String otherHostId) {
+        return seen.lastSeenPosition(otherHostId);
     }
 
-    /** Whether the peer's votes and acknowledgements may count, because the opening of its store is recorded here. */
+    /**
+     * Whether this host has recorded the current run of the peer's log store, so that the peer's votes and
+     * acknowledgements may count.
+     */
     boolean isTrusted(String otherHostId) {
         return seen.isTrusted(otherHostId);
     }
@@ -163,7 +169,7 @@ final class RollbackDetector implements LogWriter.Companion {
             onRollback(remote.hostId(), remote.seen());
         }
         if (remote.seen().isKnown()
-                && remote.seen().store() != history.beginning().store()) {
+                && remote.seen().store() != history.firstPosition().store()) {
             onFormerStore(new SeenRecord(remote.hostId(), remote.seen()));
         }
         String why = rollbackReason;
@@ -173,7 +179,7 @@ final class RollbackDetector implements LogWriter.Companion {
         if (!history.position().isKnown()) {
             throw new HandshakeRefusedException(Reason.LIMITS, diskFullMessage());
         }
-        StorePoint before = seen.seen(remote.hostId());
+        StorePoint before = seen.lastSeenPosition(remote.hostId());
         if (wasCalled && remote.store().isKnown() && !remote.store().canFollow(before)) {
             throw new HandshakeRefusedException(
                     Reason.STORE_INCARNATION, rollbackMessage(remote.hostId(), hostId, before));
@@ -183,7 +189,7 @@ final class RollbackDetector implements LogWriter.Companion {
         }
     }
 
-    /** A connected peer reports its store position. */
+    /** Called when a connected peer reports its store position. */
     void onStoreAt(String otherHostId, StorePoint point) {
         if (seen.onPositionReport(otherHostId, point)) {
             recordPosition(otherHostId, point);
@@ -209,21 +215,23 @@ final class RollbackDetector implements LogWriter.Companion {
     }
 
     private void recordPosition(String otherHostId, StorePoint point) {
-        workers.saveRecord(SeenStores.record(otherHostId, point), () -> seen.onRecorded(otherHostId, point));
+        workers.saveRecord(SeenStores.positionWrite(otherHostId, point), () -> seen.onRecorded(otherHostId, point));
     }
 
     private synchronized void onRollback(String witness, StorePoint point) {
         if (rollbackReason != null) {
             return;
         }
-        String why = ownFailure(witness, point);
+        String why = ownRollbackReason(witness, point);
         rollbackReason = why;
         disableHost(why);
         byte[] record = RecordCodec.encode(new SeenRecord(witness, point));
         workers.saveRecord(new RecordWrite(ROLLBACK_KEY, record), () -> {});
     }
 
-    /** This host runs an initial member of a group whose other initial members are on {@code otherHosts}. */
+    /**
+     * Records that this host runs an initial member of a group whose other initial members are on {@code otherHosts}.
+     */
     synchronized void onBootstrapped(List<String> otherHosts) {
         if (bootstrapped.add(otherHosts)) {
             checkForSplitBrain();
@@ -238,8 +246,8 @@ final class RollbackDetector implements LogWriter.Companion {
     }
 
     /**
-     * Detects a split brain: the host lost its store and bootstrapped a group again instead of joining. A group that still
-     * waits for an initial member is harmless, because that member refuses the new store.
+     * Detects a split brain: the host lost its store and bootstrapped a group again instead of joining. A group that
+     * still waits for an initial member is harmless, because that member refuses the new store.
      */
     private synchronized void onFormerStore(SeenRecord former) {
         formerStore = former;
@@ -248,8 +256,8 @@ final class RollbackDetector implements LogWriter.Companion {
         }
     }
 
-    private String ownFailure(String peer, StorePoint point) {
-        if (point.store() == history.beginning().store()) {
+    private String ownRollbackReason(String peer, StorePoint point) {
+        if (point.store() == history.firstPosition().store()) {
             return rollbackMessage(hostId, peer, point);
         }
         splitBrain = true;
@@ -286,11 +294,11 @@ final class RollbackDetector implements LogWriter.Companion {
         if (writing != null || nowNs - notedNs < PERIOD_NS || rollbackReason != null) {
             return;
         }
-        StorePoint beginning = history.beginning();
+        StorePoint beginning = history.firstPosition();
         StorePoint next = new StorePoint(beginning.store(), beginning.opening(), beginning.openingId(), commits + 1);
         writing = next;
         notedNs = nowNs;
-        batch.records().add(StoreHistory.record(next));
+        batch.records().add(StoreHistory.positionWrite(next));
         seen.addTo(batch.records());
     }
 

@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
  * depend on the write. They are sent with that iteration's frames.
  *
  * <p>Events are handled first and timers last, so after a pause, queued heartbeats are processed before any timeout
- * fires. The worker never blocks. Inputs queue in the {@link Inbox}, and requests pass through the {@link io.flotilla.engine.routing.RequestRouter}. {@link Replica#process} carries out a group's work
- * through {@link WorkerServices}, {@code io.flotilla.raft.RaftNode} implements the protocol, and {@link Lifecycle}
- * starts and stops replicas.
+ * fires. The worker never blocks. Inputs queue in the {@link Inbox}, and requests pass through the
+ * {@link io.flotilla.engine.routing.RequestRouter}. {@link Replica#process} carries out a group's work through
+ * {@link WorkerServices}, {@code io.flotilla.raft.RaftNode} implements the protocol, and {@link Lifecycle} starts and
+ * stops replicas.
  */
 public final class StepWorker implements EngineAgent {
     // These limits keep an iteration short, so that the pulses are sent on time.
@@ -54,7 +55,7 @@ public final class StepWorker implements EngineAgent {
     private final EventDelivery events;
     private final PeriodicWork periodic;
 
-    /** Creates a worker without replicas. {@code number} is its position among those of the host. */
+    /** Creates a worker without replicas. {@code number} is its index among the host's step workers. */
     StepWorker(int number, EngineContext context) {
         this.parts = new WorkerParts(number, context);
         this.inbox = parts.inbox;
@@ -94,8 +95,8 @@ public final class StepWorker implements EngineAgent {
     }
 
     /** Sets the handle that wakes the worker. Until then, inputs only queue. */
-    void runBy(AgentHandle running) {
-        inbox.runBy(running);
+    void setAgentHandle(AgentHandle running) {
+        inbox.setAgentHandle(running);
     }
 
     PeriodicWork periodicWork() {
@@ -110,11 +111,11 @@ public final class StepWorker implements EngineAgent {
 
     @Override
     public int doWork() {
-        EngineThreads.enter();
+        EngineThreads.markCurrentThread();
         try {
             return runIteration();
         } finally {
-            EngineThreads.leave();
+            EngineThreads.unmarkCurrentThread();
         }
     }
 
@@ -122,7 +123,7 @@ public final class StepWorker implements EngineAgent {
         long nowNs = parts.context.clock().nanoTime();
         timers.beginIteration(nowNs);
         parts.outbound.beginIteration();
-        parts.admission.beginIteration(groups.count() + groups.suspended());
+        parts.admission.beginIteration(groups.awakeCount() + groups.suspendedCount());
         int work = drainEvents(EVENTS_PER_ITERATION);
         work += drainNetwork(work < EVENTS_PER_ITERATION) + parts.hibernation.applyLapses();
         groups.process();
@@ -195,16 +196,17 @@ public final class StepWorker implements EngineAgent {
 
     private int flush() {
         parts.outbound.flush();
-        parts.counters.setMessages(parts.outbound.messages());
-        if (!parts.outbound.dropped().isEmpty() || !parts.outbound.unsent().isEmpty()) {
-            parts.outbound.dropped().forEach(groups.leaders()::onUnreachable);
-            parts.router.onUnsent(parts.outbound.unsent());
+        parts.counters.setMessages(parts.outbound.messageCount());
+        if (!parts.outbound.hostsWithDrops().isEmpty()
+                || !parts.outbound.unsentRequestIds().isEmpty()) {
+            parts.outbound.hostsWithDrops().forEach(groups.leaders()::onUnreachable);
+            parts.router.onUnsent(parts.outbound.unsentRequestIds());
             parts.outbound.clearDropped();
         }
         if (parts.writes.submit(parts.context.logWriter(), inbox, timers.protocolNowNs())) {
             parts.counters.onWriteBatch();
         }
-        parts.userCode.retry();
+        parts.userCode.resubmitBuffered();
         return groups.anyTouched() || parts.hibernation.hasLapses() ? 1 : 0;
     }
 
@@ -226,11 +228,11 @@ public final class StepWorker implements EngineAgent {
         } else if (control instanceof Control.Stop stop) {
             parts.lifecycle.stop(stop);
         } else if (control instanceof Control.Expect expect) {
-            parts.lifecycle.expect(expect.groupId());
+            parts.lifecycle.expectInvitation(expect.groupId());
         } else if (control instanceof Control.NotRecovered failed) {
-            parts.lifecycle.installs().onNotRecovered(failed, timers.nowNs());
+            parts.lifecycle.installer().onNotRecovered(failed, timers.nowNs());
         } else if (control instanceof Control.Released released) {
-            parts.lifecycle.installs().onReleased(released.handle());
+            parts.lifecycle.installer().onReleased(released.handle());
         } else if (control instanceof Control.Save save) {
             parts.records.save(save);
         } else if (control instanceof Control.Drain drain) {
@@ -246,8 +248,8 @@ public final class StepWorker implements EngineAgent {
 
     // ---- shutdown ---------------------------------------------------------------------------------------------------
 
-    /** The worker has crashed: disables its replicas and fails all pending requests. */
-    void die(String reason, FlotillaException cause) {
+    /** Handles a crash of the worker: disables its replicas and fails all pending requests. */
+    void onCrash(String reason, FlotillaException cause) {
         try {
             events.disableAll(reason);
             parts.records.onFenced(reason);
@@ -265,8 +267,11 @@ public final class StepWorker implements EngineAgent {
         }
     }
 
-    /** Returns a future that follows {@code done} on a thread for user code. This worker must complete {@code done}. */
-    <T extends @Nullable Object> CompletableFuture<T> forCaller(CompletableFuture<T> done) {
+    /**
+     * Returns a future that completes with the result of {@code done}, but on a thread for user code. This worker must
+     * complete {@code done}.
+     */
+    <T extends @Nullable Object> CompletableFuture<T> relayToCaller(CompletableFuture<T> done) {
         return parts.userCode.relay(done);
     }
 }

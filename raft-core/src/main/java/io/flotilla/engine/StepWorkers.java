@@ -41,7 +41,10 @@ public final class StepWorkers {
         return get(numberOf(groupId));
     }
 
-    /** Starts to drain. Completes on a thread for user code, with the groups that are still led here. */
+    /**
+     * Starts to move leaderships to other hosts. Completes on a thread for user code, with the groups that are still
+     * led here.
+     */
     public CompletableFuture<List<Long>> drain(long timeoutNs) {
         return drain(timeoutNs, true);
     }
@@ -53,7 +56,7 @@ public final class StepWorkers {
         for (StepWorker worker : workers) {
             CompletableFuture<List<Long>> done = new CompletableFuture<>();
             all = all.thenCombine(
-                    forCaller ? worker.forCaller(done) : done,
+                    forCaller ? worker.relayToCaller(done) : done,
                     (some, more) ->
                             Stream.concat(some.stream(), more.stream()).sorted().toList());
             worker.submit(new Control.Drain(timeoutNs, done));
@@ -102,7 +105,7 @@ public final class StepWorkers {
     public CompletableFuture<@Nullable Void> saveRecord(long groupId, WriteBatch.RecordWrite write) {
         StepWorker owner = of(groupId);
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
-        CompletableFuture<@Nullable Void> done = owner.forCaller(durable);
+        CompletableFuture<@Nullable Void> done = owner.relayToCaller(durable);
         owner.submit(new Control.Save(write, durable));
         return done;
     }

@@ -51,7 +51,7 @@ final class WorkerParts {
     final RequestRouter router;
     final PeerRequestServer server;
     final SnapshotSender snapshotSender;
-    final SnapshotScheduler saves;
+    final SnapshotScheduler snapshotScheduler;
     final ReplicaDeletion deletion;
     final Drainer drainer;
     final Lifecycle lifecycle;
@@ -81,9 +81,10 @@ final class WorkerParts {
                 number, context.random().nextLong(), routing, groups, starting, timers, inbox, outbound, userCode);
         server = new PeerRequestServer(routing, router, groups, timers, inbox, outbound, userCode);
         snapshotSender = new SnapshotSender(context.transfers(), inbox, timers, groups);
-        saves = new SnapshotScheduler(
+        snapshotScheduler = new SnapshotScheduler(
                 context.snapshotThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
-        deletion = new ReplicaDeletion(writes, saves, outbound, userCode, context.destroyed(), context.events());
+        deletion = new ReplicaDeletion(
+                writes, snapshotScheduler, outbound, userCode, context.destroyed(), context.events());
         drainer = new Drainer(groups, timers, outbound, context.peers(), server);
         WorkerServices services = new WorkerServices(
                 inbox,
@@ -95,7 +96,7 @@ final class WorkerParts {
                 outbound,
                 router,
                 userCode,
-                saves,
+                snapshotScheduler,
                 deletion,
                 snapshotSender);
         Lifecycle.Host host = new Lifecycle.Host(
@@ -105,8 +106,10 @@ final class WorkerParts {
                 context.incarnations(),
                 context.transfers(),
                 context.events());
-        lifecycle = new Lifecycle(host, timers, groups, starting, writes, services, saves, counters, router);
-        snapshotFetcher = new SnapshotFetcher(context.transfers(), inbox, timers, groups, router, lifecycle.installs());
+        lifecycle =
+                new Lifecycle(host, timers, groups, starting, writes, services, snapshotScheduler, counters, router);
+        snapshotFetcher =
+                new SnapshotFetcher(context.transfers(), inbox, timers, groups, router, lifecycle.installer());
         hibernation = new Hibernation(
                 config,
                 context.limits(),
@@ -128,18 +131,18 @@ final class WorkerParts {
         readStall = new ReadStall(context.logReader());
     }
 
-    /** Fails everything that waits in the parts, because the worker has stopped. */
+    /** Fails the pending work of all parts, because the worker has stopped. */
     void close(FlotillaException cause) {
         userCode.end(cause); // must be first: after the inbox ends, callers' threads complete futures through userCode
-        snapshotFetcher.end();
-        snapshotSender.end();
-        admission.end(cause);
-        inbox.end(cause);
+        snapshotFetcher.close();
+        snapshotSender.close();
+        admission.close(cause);
+        inbox.close(cause);
         groups.failPending(cause);
         router.close(cause);
-        lifecycle.end(cause);
-        records.end(cause);
-        drainer.end();
+        lifecycle.close(cause);
+        records.close(cause);
+        drainer.close();
         deletion.fail(cause);
     }
 }

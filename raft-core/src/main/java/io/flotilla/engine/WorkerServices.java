@@ -63,14 +63,14 @@ final class WorkerServices implements ReplicaServices {
     private final Outbound outbound;
     private final RequestRouter router;
     private final CallbackExecutor userCode;
-    private final SnapshotScheduler saves;
+    private final SnapshotScheduler snapshotScheduler;
     private final ReplicaDeletion deletion;
-    private final SnapshotSender uploads;
+    private final SnapshotSender snapshotSender;
     private final boolean applyWithStep;
 
     /**
-     * The last failure that was logged with its stack trace. It is not traced again, because a disk failure hits many
-     * replicas alike.
+     * The last failure that was logged with its stack trace. Repeats omit the trace, because a disk failure gives many
+     * replicas the same error.
      */
     private String lastTracedFailure = "";
 
@@ -84,9 +84,9 @@ final class WorkerServices implements ReplicaServices {
             Outbound outbound,
             RequestRouter router,
             CallbackExecutor userCode,
-            SnapshotScheduler saves,
+            SnapshotScheduler snapshotScheduler,
             ReplicaDeletion deletion,
-            SnapshotSender uploads) {
+            SnapshotSender snapshotSender) {
         this.inbox = inbox;
         this.context = context;
         this.timers = timers;
@@ -96,9 +96,9 @@ final class WorkerServices implements ReplicaServices {
         this.outbound = outbound;
         this.router = router;
         this.userCode = userCode;
-        this.saves = saves;
+        this.snapshotScheduler = snapshotScheduler;
         this.deletion = deletion;
-        this.uploads = uploads;
+        this.snapshotSender = snapshotSender;
         this.applyWithStep = context.config().applyWithStep();
     }
 
@@ -137,12 +137,12 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public boolean tryReserveSnapshotThread(Replica replica) {
-        return saves.tryReserveThread(replica);
+        return snapshotScheduler.tryReserveThread(replica);
     }
 
     @Override
     public void save(SnapshotTask task) {
-        saves.begin(task);
+        snapshotScheduler.begin(task);
     }
 
     @Override
@@ -230,17 +230,17 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public boolean isInstallingSnapshot(Replica replica, String toHost) {
-        return uploads.isInstallingSnapshot(replica, toHost);
+        return snapshotSender.isInstallingSnapshot(replica, toHost);
     }
 
     @Override
     public boolean mayOfferSnapshot(Replica replica, String toHost) {
-        return uploads.mayOffer(replica, toHost);
+        return snapshotSender.mayOffer(replica, toHost);
     }
 
     @Override
-    public @Nullable SnapshotRecord begunSnapshot(Replica replica, String toHost) {
-        return uploads.begun(replica, toHost);
+    public @Nullable SnapshotRecord snapshotInTransfer(Replica replica, String toHost) {
+        return snapshotSender.snapshotInTransfer(replica, toHost);
     }
 
     @Override
@@ -295,7 +295,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public long logBlocksPerReplica() {
-        return context.limits().logBlocks() / context.config().stepWorkers() / Math.max(1, groups.count());
+        return context.limits().logBlocks() / context.config().stepWorkers() / Math.max(1, groups.awakeCount());
     }
 
     @Override

@@ -6,8 +6,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks, for each host, a pause after a failed operation. The pause doubles if the host fails again soon after it
- * ends.
+ * Tracks, for each host, a pause after a failed operation. The pause doubles if the host fails again soon after the
+ * pause ends.
  */
 public final class Backoff {
     private record Pause(long untilNs, long lengthNs, String reason) {}

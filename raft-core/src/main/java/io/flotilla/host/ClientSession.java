@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class ClientSession implements Session {
     private static final byte DONE = 0;
     /**
-     * The state of a prepared command that is not in flight. Its result stays cached, but it does not stop the window
-     * from advancing.
+     * The state of a prepared command that is not in flight. Its result stays cached, but the command does not stop the
+     * window from advancing.
      */
     private static final byte REPEATABLE = 1;
 
@@ -32,7 +32,10 @@ final class ClientSession implements Session {
     private final long token;
     /** Guards {@link #states}, {@link #lowest} and {@link #next}. */
     private final Object lock = new Object();
-    /** A ring with the state of each sequence number in {@code [lowest, next)}. Its length is a power of two. It starts small, because a host may have a session in every group. */
+    /**
+     * A ring with the state of each sequence number in {@code [lowest, next)}. Its length is a power of two. It starts
+     * small, because a host may have a session in every group.
+     */
     private byte[] states = new byte[8];
 
     private long lowest = 1;
@@ -57,7 +60,7 @@ final class ClientSession implements Session {
         try {
             return send(newProposal(payload), timeoutNs);
         } catch (FlotillaException e) {
-            return requests.metrics().refused(HostMetrics.Operation.PROPOSAL, e);
+            return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, e);
         }
     }
 
@@ -136,7 +139,10 @@ final class ClientSession implements Session {
         return closed;
     }
 
-    /** Gives a copy of the payload its sequence number. The caller must start the proposal. Throws as {@link #prepare} does. */
+    /**
+     * Gives a copy of the payload its sequence number. The caller must start the proposal. Throws as {@link #prepare}
+     * does.
+     */
     SessionProposal newProposal(byte[] payload) {
         return proposalOf(newEntry(payload, IN_FLIGHT), false);
     }

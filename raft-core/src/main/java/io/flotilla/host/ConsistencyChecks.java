@@ -77,20 +77,20 @@ public final class ConsistencyChecks {
                 .distinct()
                 .forEach(host -> answers.put(
                         host, hosts.call(host, EXPECT, expect, Duration.ofNanos(Math.min(EXPECT_NS, leftNs / 2)))));
-        return Futures.settled(answers.values())
+        return Futures.allSettled(answers.values())
                 .thenCompose(all -> new SessionProposal(
                                 requests, groupId, Markers.entry(token), RetriedRequest.Effect.READ_ONLY)
                         .start(timeUntil(deadlineNs).toNanos()))
                 .thenCompose(marked -> {
                     answers.replaceAll((host, expected) -> expected.thenCompose(nothing -> SilenceWatch.watch(
                             engine, requests, host, hosts.call(host, COLLECT, collect, timeUntil(deadlineNs)))));
-                    return Futures.settled(answers.values());
+                    return Futures.allSettled(answers.values());
                 })
                 .thenApply(all -> report(groupId, answers));
     }
 
     private static ConsistencyReport report(long groupId, Map<String, CompletableFuture<byte[]>> answers) {
-        // A retry can append the marker twice, and a replica may have skipped the first by installing a snapshot.
+        // A retry can append the marker twice, and a replica may have skipped the first copy by installing a snapshot.
         long index = answers.values().stream()
                 .filter(answer -> !answer.isCompletedExceptionally())
                 .mapToLong(answer -> ByteBuffer.wrap(answer.join()).getLong())
@@ -107,7 +107,7 @@ public final class ConsistencyChecks {
                     failures.put(host, "it was hashed at another index; check again");
                 }
             } catch (CompletionException e) {
-                failures.put(host, String.valueOf(Futures.typed(e).getMessage()));
+                failures.put(host, String.valueOf(Futures.toFlotillaException(e).getMessage()));
             }
         });
         return new ConsistencyReport(groupId, index, hashes, failures);
@@ -118,7 +118,7 @@ public final class ConsistencyChecks {
     }
 
     private synchronized CompletableFuture<byte[]> registerCheck(ByteBuffer request) {
-        ReplicaHandle handle = requests.fullReplica(request.getLong());
+        ReplicaHandle handle = requests.requireFullReplica(request.getLong());
         long token = request.getLong();
         if (!handle.status().isActive()) {
             throw new FlotillaException.Unavailable(
@@ -150,7 +150,10 @@ public final class ConsistencyChecks {
         private final ReplicaHandle replica;
         private final ReplicaMachine machine;
         private final long deadlineNs;
-        /** Completes when the replica has applied the marker; fails if it is no longer expected to. */
+        /**
+         * Completes when the replica has applied the marker; fails if the replica is no longer expected to reach the
+         * marker.
+         */
         private final CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
 
         private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
@@ -181,7 +184,7 @@ public final class ConsistencyChecks {
             }
             Runnable task = machine.prepareHash(() -> prepare(index));
             if (task == null) {
-                answer.completeExceptionally(cancelled()); // no effect if the lookup has already answered
+                answer.completeExceptionally(cancelledError()); // no effect if the lookup has already answered
             } else if (!engine.runHash(task)) {
                 refused = true;
                 task.run();
@@ -199,7 +202,7 @@ public final class ConsistencyChecks {
                     return () -> compute(index, view);
                 }
                 answer.complete(encode(index, state));
-            } catch (Throwable e) { // whatever user code throws
+            } catch (Throwable e) { // user code may throw anything
                 answer.completeExceptionally(new FlotillaException.LookupFailed(e));
             }
             return null;
@@ -210,18 +213,18 @@ public final class ConsistencyChecks {
                 byte[] hash = view.compute(this::isExpired);
                 // A hash that was told to stop may cover only a part of the state, and would look like a divergence.
                 if (isExpired()) {
-                    answer.completeExceptionally(cancelled());
+                    answer.completeExceptionally(cancelledError());
                 } else {
                     answer.complete(encode(index, hash));
                 }
-            } catch (Throwable e) { // whatever user code throws
-                answer.completeExceptionally(isExpired() ? cancelled() : new FlotillaException.LookupFailed(e));
+            } catch (Throwable e) { // user code may throw anything
+                answer.completeExceptionally(isExpired() ? cancelledError() : new FlotillaException.LookupFailed(e));
             }
         }
 
-        private FlotillaException cancelled() {
+        private FlotillaException cancelledError() {
             if (machine.isStopping()) {
-                return MarkerWatch.stopped();
+                return MarkerWatch.stoppedError();
             }
             return refused
                     ? new FlotillaException.Busy("too many hashes are queued on the host; check again later")

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a {@link GroupCall} that was routed to the leader on this host. Nothing here blocks. */
 public final class GroupCallServer {
-    /** The local request times out slightly earlier, so that its more specific error still reaches the caller. */
+    /**
+     * The local request times out this much earlier than the caller's, so that its more specific error still reaches
+     * the caller.
+     */
     private static final long REPLY_MARGIN_NS = 100_000_000L;
 
     private final RequestIntake requests;
@@ -28,7 +31,7 @@ public final class GroupCallServer {
     }
 
     /** Starts the call. The returned future fails only with a {@link FlotillaException}. */
-    @SuppressWarnings("unchecked") // run yields the result type of each call
+    @SuppressWarnings("unchecked") // run() returns each call's own result type
     public <R extends @Nullable Object> CompletableFuture<R> serve(long groupId, GroupCall<R> call, long remainingNs) {
         CompletableFuture<R> result;
         try {
@@ -38,12 +41,12 @@ public final class GroupCallServer {
             result = CompletableFuture.failedFuture(e);
         }
         CompletableFuture<R> answer = result.exceptionally(cause -> {
-            throw forCaller(groupId, Futures.typed(cause));
+            throw errorForCaller(groupId, Futures.toFlotillaException(cause));
         });
         return Futures.relay(answer, new CompletableFuture<>());
     }
 
-    private FlotillaException forCaller(long groupId, FlotillaException failure) {
+    private FlotillaException errorForCaller(long groupId, FlotillaException failure) {
         if (failure instanceof FlotillaException.UnknownGroup
                 || (failure instanceof FlotillaException.Stopped && failure.outcome() == Outcome.NOT_APPLIED)) {
             return new FlotillaException.NoLeader(groupId);
@@ -63,7 +66,7 @@ public final class GroupCallServer {
     }
 
     private CompletableFuture<?> run(long groupId, GroupCall<?> call, long timeoutNs) {
-        ReplicaHandle handle = requests.member(groupId);
+        ReplicaHandle handle = requests.requireMember(groupId);
         if (call instanceof GroupCall.Query query) {
             long index = query.lease() ? ReadRequest.LEASE : ReadRequest.READ_INDEX;
             return requests.submit(new ReadRequest(groupId, query.query(), index, timeoutNs))
@@ -71,7 +74,7 @@ public final class GroupCallServer {
         } else if (call instanceof GroupCall.Change change) {
             return requests.submit(new ReconfigureRequest(groupId, change.edit(), timeoutNs));
         } else if (call instanceof GroupCall.Transfer transfer) {
-            long target = target(transfer, handle);
+            long target = transferTarget(transfer, handle);
             return requests.submit(
                     transfer.replicaId() == GroupCall.Transfer.IF_RESPONSIVE
                             ? TransferRequest.optional(groupId, target, timeoutNs)
@@ -94,7 +97,7 @@ public final class GroupCallServer {
         return leader;
     }
 
-    private static long target(GroupCall.Transfer transfer, ReplicaHandle handle) {
+    private static long transferTarget(GroupCall.Transfer transfer, ReplicaHandle handle) {
         if (transfer.hostId().isEmpty()) {
             return transfer.replicaId();
         }

@@ -59,7 +59,7 @@ public final class GroupCalls {
     CompletableFuture<@Nullable Object> readOnLeader(long groupId, byte[] query, boolean lease, Duration timeout) {
         if (query.length > Limits.MAX_PAYLOAD_BYTES) {
             return requests.metrics()
-                    .refused(
+                    .countRefusal(
                             HostMetrics.Operation.READ,
                             new FlotillaException.PayloadTooBig(query.length, Limits.MAX_PAYLOAD_BYTES));
         }
@@ -68,7 +68,7 @@ public final class GroupCalls {
         return Futures.relay(query(groupId, query, lease, timeout).thenApply(bytes -> bytes), answer);
     }
 
-    /** A read on the leader that the metrics do not count. */
+    /** Reads on the leader, without counting the read in the metrics. */
     public CompletableFuture<byte @Nullable []> query(long groupId, byte[] query, boolean lease, Duration timeout) {
         return callWithRetries(groupId, new GroupCall.Query(query.clone(), lease), Effect.READ_ONLY, timeout);
     }
@@ -91,7 +91,7 @@ public final class GroupCalls {
     }
 
     /** Submits a membership change, unless the hosts that it names are invalid. */
-    public CompletableFuture<Membership> change(long groupId, MembershipEdit edit, Duration timeout) {
+    public CompletableFuture<Membership> changeMembership(long groupId, MembershipEdit edit, Duration timeout) {
         boolean local = replicas.member(groupId) != null;
         String problem = null;
         boolean witnesses = false;
@@ -107,7 +107,7 @@ public final class GroupCalls {
             return CompletableFuture.failedFuture(MembershipTargets.invalid(groupId, problem));
         }
         // Only the leader can record that the members support witnesses.
-        if (local && !(witnesses && !uses(groupId, GroupFeatures.WITNESSES))) {
+        if (local && !(witnesses && !usesFeature(groupId, GroupFeatures.WITNESSES))) {
             return requests.submit(new ReconfigureRequest(groupId, edit, Request.timeoutNs(timeout)));
         }
         return changeOnLeader(groupId, edit, timeout);
@@ -158,7 +158,7 @@ public final class GroupCalls {
         return callWithRetries(groupId, new GroupCall.UseFeature(feature, leaseMs), Effect.NONE_YET, timeout);
     }
 
-    private boolean uses(long groupId, long feature) {
+    private boolean usesFeature(long groupId, long feature) {
         ReplicaHandle handle = replicas.member(groupId);
         MembershipEntry committed = handle == null ? null : handle.committedMembership();
         return committed != null && committed.membership().features().supports(feature);
@@ -168,7 +168,7 @@ public final class GroupCalls {
         long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
         long token = nextToken();
         byte[] entry = SessionEntry.encode(SessionEntry.OPEN, 0, token, new byte[0]);
-        CompletableFuture<@Nullable Void> supported = uses(groupId, GroupFeatures.SESSIONS)
+        CompletableFuture<@Nullable Void> supported = usesFeature(groupId, GroupFeatures.SESSIONS)
                 ? CompletableFuture.completedFuture(null)
                 : useFeature(groupId, GroupFeatures.SESSIONS, 0, timeout);
         // A retry may open a second session, which is never used and eventually evicted.

@@ -51,7 +51,7 @@ public final class HostCallRouter implements HostCalls {
         CompletableFuture<byte[]> result = call.exceptionally(cause -> {
             throw cause instanceof FlotillaException.LeadershipLost lost
                     ? notConnected(hostId, lost.outcome())
-                    : Futures.typed(cause);
+                    : Futures.toFlotillaException(cause);
         });
         return Futures.relay(result, new CallerFuture<>());
     }

@@ -100,7 +100,7 @@ public final class HostEvents implements GroupEvents {
     public boolean isRecorded(long groupId) {
         return !catalog.isDone()
                 || catalog.join().get(groupId) != null
-                || catalog.join().removedReplica(groupId) != 0;
+                || catalog.join().highestRemovedReplicaId(groupId) != 0;
     }
 
     @Override

@@ -78,11 +78,11 @@ public final class HostGroups implements Groups {
 
     /** Whether this host has deleted that replica. */
     public boolean isDeleted(ReplicaKey key) {
-        return catalog.removedReplica(key.groupId()) >= key.replicaId();
+        return catalog.highestRemovedReplicaId(key.groupId()) >= key.replicaId();
     }
 
-    /** The lowest ids of the groups whose recorded replica is not started. */
-    public List<Long> stopped(int limit) {
+    /** The ids of the groups whose recorded replica is not started: the lowest {@code limit} of them. */
+    public List<Long> stoppedGroupIds(int limit) {
         return catalog.groupIds(groupId -> replicas.get(groupId) == null).stream()
                 .sorted()
                 .limit(limit)
@@ -91,7 +91,7 @@ public final class HostGroups implements Groups {
 
     @Override
     public SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories) {
-        EngineThreads.requireOutside("Groups.startAll");
+        EngineThreads.requireNonEngineThread("Groups.startAll");
         lifecycle.requireOpen();
         SortedMap<Long, FlotillaException> failures = new TreeMap<>();
         for (ReplicaCatalog.Entry entry : catalog.all()) {
@@ -102,7 +102,7 @@ public final class HostGroups implements Groups {
                     lifecycle.start(entry.settings, factory);
                 }
             } catch (RuntimeException e) {
-                failures.put(groupId, Futures.typed(e));
+                failures.put(groupId, Futures.toFlotillaException(e));
                 lifecycle.onStartFailed(groupId, e);
             }
         }
@@ -111,7 +111,7 @@ public final class HostGroups implements Groups {
 
     @Override
     public void importSnapshot(GroupConfig founding, Path file, StateMachineFactory factory) {
-        EngineThreads.requireOutside("Groups.importSnapshot");
+        EngineThreads.requireNonEngineThread("Groups.importSnapshot");
         if (founding.founders() == null) {
             throw new FlotillaException.InvalidRequest("an import needs the initial members of group "
                     + founding.groupId() + "; use GroupConfig.founding");
@@ -126,13 +126,13 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout) {
-        // The leader deletes itself at the commit, which fails all its requests, including this one.
+        // The leader deletes itself when the destruction commits. That fails all its requests, including this one.
         return Futures.relay(
                 calls.useFeature(groupId, GroupFeatures.DESTROY, 0, timeout).exceptionally(cause -> {
                     if (cause instanceof FlotillaException.GroupDestroyed) {
                         return null;
                     }
-                    throw Futures.typed(cause);
+                    throw Futures.toFlotillaException(cause);
                 }),
                 new CallerFuture<>());
     }
@@ -167,7 +167,7 @@ public final class HostGroups implements Groups {
     public void startReplica(GroupConfig group, StateMachineFactory factory) {
         Objects.requireNonNull(group, "group");
         Objects.requireNonNull(factory, "factory");
-        EngineThreads.requireOutside("startReplica");
+        EngineThreads.requireNonEngineThread("startReplica");
         lifecycle.start(group, factory);
     }
 
@@ -222,7 +222,7 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
-        return calls.change(
+        return calls.changeMembership(
                 groupId, new MembershipEdit.Replace(new TreeMap<>(target), MembershipEdit.ANY_INDEX), timeout);
     }
 
@@ -233,7 +233,7 @@ public final class HostGroups implements Groups {
             return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
                     "expectedMembershipIndex must be at least 0, not " + expectedMembershipIndex));
         }
-        return calls.change(
+        return calls.changeMembership(
                 groupId, new MembershipEdit.Replace(new TreeMap<>(target), expectedMembershipIndex), timeout);
     }
 
@@ -242,7 +242,7 @@ public final class HostGroups implements Groups {
         Objects.requireNonNull(hostId, "hostId");
         return catchIntoFuture(() -> {
             requests.requirePossibleMember(groupId, hostId);
-            return calls.change(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
+            return calls.changeMembership(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
         });
     }
 
@@ -254,7 +254,7 @@ public final class HostGroups implements Groups {
     @Override
     public SnapshotInfo exportSnapshot(long groupId, Path file) {
         Objects.requireNonNull(file, "file");
-        EngineThreads.requireOutside("exportSnapshot");
+        EngineThreads.requireNonEngineThread("exportSnapshot");
         lifecycle.requireOpen();
         return SnapshotExport.export(engine, requests, groupId, file);
     }

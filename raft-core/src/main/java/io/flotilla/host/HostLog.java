@@ -29,8 +29,8 @@ public final class HostLog implements HostListener {
     private static final long START_NS = TimeUnit.SECONDS.toNanos(60);
 
     /**
-     * The time without a first election that is tolerated grows by this much for each waiting replica. Likewise,
-     * {@link #START_NS} grows by {@link #START_PER_REPLICA_NS} for each replica.
+     * A pause in first elections is tolerated for longer if many replicas wait: by this much per waiting replica.
+     * Likewise, {@link #START_NS} grows by {@link #START_PER_REPLICA_NS} per replica.
      */
     private static final long PAUSE_PER_REPLICA_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
@@ -44,12 +44,9 @@ public final class HostLog implements HostListener {
     private final SortedSet<Long> lost = new TreeSet<>();
     private final SortedSet<Long> removed = new TreeSet<>();
     private final SortedSet<Long> restored = new TreeSet<>();
-    /**
-     * By group, oldest first: the time since which the group cannot be served here. An entry is removed when it is
-     * logged.
-     */
+    /** When each group became unavailable on this host, oldest first. An entry is removed when it is logged. */
     private final Map<Long, Long> unserved = new LinkedHashMap<>();
-    /** Groups that were logged as unserved, and still are. */
+    /** The groups whose outage has been logged and has not ended. */
     private final LongHashSet logged = new LongHashSet();
 
     private long lastNs;
@@ -90,7 +87,7 @@ public final class HostLog implements HostListener {
         }
     }
 
-    /** The status of a replica has changed. */
+    /** Called when the status of a replica has changed. */
     void onStatus(long group, ReplicaStatus status, long nowNs) {
         if (!status.isReady() && !status.isRemoved() && !status.hasFailed()) {
             if (!logged.contains(group)) {
@@ -116,7 +113,7 @@ public final class HostLog implements HostListener {
     }
 
     /** Logs the collected changes, if that is due. */
-    void write(long nowNs, Map<Long, ReplicaStatus> groups) {
+    void logChangesIfDue(long nowNs, Map<Long, ReplicaStatus> groups) {
         if (nowNs - lastNs < EVERY_NS) {
             return;
         }
@@ -145,7 +142,8 @@ public final class HostLog implements HostListener {
             if (nowNs - oldest.getValue() < GRACE_NS) {
                 break;
             }
-            // The first elections of many groups are paced. That is no problem as long as they progress.
+            // With many groups, first elections are rate-limited. Waiting is not an outage as long as elections keep
+            // finishing.
             if (served.contains(oldest.getKey()) || paused || nowNs - oldest.getValue() >= startNs) {
                 waiting.add(oldest.getKey());
                 it.remove();

@@ -29,7 +29,7 @@ public final class HostMonitor implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(HostMonitor.class);
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** A peer that has never connected is reported after this long. It may just have been started too. */
+    /** A peer that has never connected is reported after this long. Until then, the peer may still be starting. */
     private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(3);
 
     private static final Long REPORTED = Long.MIN_VALUE;
@@ -88,7 +88,7 @@ public final class HostMonitor implements EngineAgent {
             return 0;
         }
         poll();
-        log.write(nowNs, statuses);
+        log.logChangesIfDue(nowNs, statuses);
         nextLookNs = clock.nanoTime() + LOOK_NS;
         return 0;
     }
@@ -101,7 +101,9 @@ public final class HostMonitor implements EngineAgent {
         }
         transport.connections().forEach(this::pollConnection);
         replicas.takeChanges().forEach(this::pollGroup);
-        engine.destroyed().takeUnreported().forEach(group -> notifyListeners(each -> each.onGroupDestroyed(group)));
+        engine.destroyedGroups()
+                .takeUnreported()
+                .forEach(group -> notifyListeners(each -> each.onGroupDestroyed(group)));
     }
 
     private void pollGroup(long group) {
@@ -116,10 +118,10 @@ public final class HostMonitor implements EngineAgent {
         @Nullable ReplicaStatus before = statuses.put(group, now);
         log.onStatus(group, now, nextLookNs);
         if (!handle.isDestroyed()) {
-            compare(handle, before, now);
+            reportStatusChanges(handle, before, now);
         }
         if (listener != null) {
-            compareLog(handle);
+            reportLogChanges(handle);
         }
     }
 
@@ -140,7 +142,7 @@ public final class HostMonitor implements EngineAgent {
         }
     }
 
-    private void compare(ReplicaHandle handle, @Nullable ReplicaStatus before, ReplicaStatus now) {
+    private void reportStatusChanges(ReplicaHandle handle, @Nullable ReplicaStatus before, ReplicaStatus now) {
         long group = handle.config().groupId();
         long replica = handle.config().replicaId();
         if (before == null ? now.leader().isKnown() : !now.leader().equals(before.leader())) {
@@ -157,7 +159,7 @@ public final class HostMonitor implements EngineAgent {
         }
     }
 
-    private void compareLog(ReplicaHandle handle) {
+    private void reportLogChanges(ReplicaHandle handle) {
         long group = handle.config().groupId();
         MembershipEntry membership = handle.committedMembership();
         SnapshotRecord snapshot = handle.snapshot();

@@ -62,7 +62,7 @@ public final class HostReads implements Reads {
     @Override
     public @Nullable Object stale(long groupId, Object query) {
         Objects.requireNonNull(query, "query");
-        ReplicaHandle handle = requests.fullReplica(groupId);
+        ReplicaHandle handle = requests.requireFullReplica(groupId);
         if (handle.isStuck()) {
             throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, handle.statusText(), null);
         }
@@ -70,19 +70,19 @@ public final class HostReads implements Reads {
             return handle.machine().lookup(query);
         } catch (FlotillaException e) {
             throw handle.machine().isClosed() ? handle.lookupFailure(e) : e;
-        } catch (Throwable e) { // whatever user code throws
+        } catch (Throwable e) { // user code may throw anything
             throw handle.lookupFailure(e);
         }
     }
 
     @Override
     public List<LogEntry> log(long groupId, long fromIndex, int maxBytes) {
-        EngineThreads.requireOutside("Reads.log");
+        EngineThreads.requireNonEngineThread("Reads.log");
         if (fromIndex < 1 || maxBytes < 1 || maxBytes > MAX_LOG_BYTES) {
             throw new FlotillaException.InvalidRequest("fromIndex must be at least 1 and maxBytes 1 to " + MAX_LOG_BYTES
                     + ", not " + fromIndex + " and " + maxBytes);
         }
-        ReplicaHandle handle = requests.fullReplica(groupId);
+        ReplicaHandle handle = requests.requireFullReplica(groupId);
         long high = handle.machine().appliedIndex() + 1;
         List<EntryBlock> blocks = List.of();
         if (fromIndex >= handle.firstIndex()) {
@@ -100,7 +100,7 @@ public final class HostReads implements Reads {
             throw new FlotillaException.LogCompacted(
                     groupId,
                     fromIndex,
-                    Math.max(fromIndex + 1, requests.member(groupId).firstIndex()));
+                    Math.max(fromIndex + 1, requests.requireMember(groupId).firstIndex()));
         }
         return entries(blocks, fromIndex, high, maxBytes);
     }

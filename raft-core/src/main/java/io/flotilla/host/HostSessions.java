@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 public final class HostSessions implements ManagedSessions {
     private final RequestIntake requests;
     private final SessionPool forProposals;
-    /** Prepared commands have their own sessions, so that other proposals do not push them out of the window. */
+    /**
+     * Prepared commands have their own sessions, so that other proposals do not push them out of the window of sequence
+     * numbers.
+     */
     private final SessionPool forPrepared;
 
     public HostSessions(RequestIntake requests, GroupCalls calls) {
@@ -28,7 +31,7 @@ public final class HostSessions implements ManagedSessions {
     @Override
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
         if (payload.length > Limits.MAX_SESSION_PAYLOAD_BYTES) {
-            return requests.metrics().refused(HostMetrics.Operation.PROPOSAL, tooBig(payload));
+            return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, tooBig(payload));
         }
         ManagedProposal proposal = new ManagedProposal(groupId, deadlineNs(timeout));
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
@@ -81,7 +84,10 @@ public final class HostSessions implements ManagedSessions {
         return new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_SESSION_PAYLOAD_BYTES);
     }
 
-    /** A command that moves to a new session if its session expires, but only if none of its attempts can have been applied. */
+    /**
+     * A command that moves to a new session if its session expires, but only if none of its attempts can have been
+     * applied.
+     */
     private final class ManagedProposal extends CallerFuture<ProposalResult> {
         private final long groupId;
         private final long deadlineNs;
@@ -92,7 +98,7 @@ public final class HostSessions implements ManagedSessions {
             this.deadlineNs = deadlineNs;
         }
 
-        /** Does not keep {@code payload}. */
+        /** Proposes the command in the group's shared session. Does not retain {@code payload}. */
         void submit(byte[] payload) {
             ClientSession open = forProposals.find(groupId);
             if (open != null) {
@@ -104,7 +110,7 @@ public final class HostSessions implements ManagedSessions {
                 if (failure == null) {
                     send(session, copy);
                 } else {
-                    completeExceptionally(Futures.typed(failure));
+                    completeExceptionally(Futures.toFlotillaException(failure));
                 }
             });
         }
@@ -140,7 +146,7 @@ public final class HostSessions implements ManagedSessions {
             var unused = proposal.start(deadlineNs - requests.nowNs());
         }
 
-        /** Also ends the retries. An attempt that was already sent may still be applied. */
+        /** Cancels the future and ends the retries. An attempt that was already sent may still be applied. */
         @Override
         public boolean cancel(boolean mayInterruptIfRunning) {
             boolean cancelled = super.cancel(mayInterruptIfRunning);

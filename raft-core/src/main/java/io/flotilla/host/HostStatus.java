@@ -12,10 +12,12 @@ import java.util.function.Supplier;
 
 /** Computes a host's health and status messages. Thread safe. */
 public final class HostStatus {
-    /** A commit that takes longer is reported as a problem. */
+    /** A log store commit that takes longer than this is reported as a problem. */
     public static final long SLOW_COMMIT_MS = 2_000;
 
-    /** After a commit has stalled for this long, leaders transfer their leadership, and the host is not ready. */
+    /**
+     * After a log store commit has stalled for this long, leaders transfer their leadership, and the host is not ready.
+     */
     private static final long STALLED_COMMIT_MS = 5_000;
 
     private static final String OK = "ok";
@@ -51,12 +53,12 @@ public final class HostStatus {
                 && !engine.isStoreFull()
                 && engine.pendingWriteAgeMs() < STALLED_COMMIT_MS
                 && lifecycle.failures().openFailures().isEmpty()
-                && joins.describe().isEmpty()
-                && replicas.all().stream().allMatch(HostStatus::serves);
+                && joins.describePendingJoins().isEmpty()
+                && replicas.all().stream().allMatch(HostStatus::canServe);
         return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""));
     }
 
-    private static boolean serves(ReplicaHandle handle) {
+    private static boolean canServe(ReplicaHandle handle) {
         return handle.isRemoved() || (handle.status().isReady() && !handle.isStuck());
     }
 
@@ -86,7 +88,7 @@ public final class HostStatus {
         if (commitMs >= SLOW_COMMIT_MS) {
             lines.add("the log store has not answered for " + commitMs + " ms: the disk is slow or stalled");
         }
-        lines.addAll(joins.describe());
+        lines.addAll(joins.describePendingJoins());
         lifecycle
                 .failures()
                 .joinFailures()

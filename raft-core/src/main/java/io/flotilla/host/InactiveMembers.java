@@ -18,14 +18,23 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Replaces initial members that may never become active: their replica was deleted, or it is on a wiped host and was
- * never created or waits for a member that cannot accept it. Thread safe.
+ * Replaces initial members that may never become active. Thread safe. There are three cases:
+ *
+ * <ul>
+ *   <li>The replica was deleted.
+ *   <li>The host was wiped, and the replica was never created there.
+ *   <li>The host was wiped, and the replica waits for a member that cannot accept the new store.
+ * </ul>
  *
  * <p>The group cannot tell such a member from one that is down, so its host is asked. The member is removed before its
- * host is added again: if it did become active in the meantime, it would keep a second replica from starting there.
+ * host is added again: if the old replica did become active in the meantime, it would keep a second replica from
+ * starting there.
  */
 public final class InactiveMembers {
-    /** Request: a group id and a replica id. Answer: one byte, 1 if that replica is inactive. */
+    /**
+     * The service that tells whether a replica is inactive. Request: a group id and a replica id. Answer: one byte, 1
+     * if that replica is inactive.
+     */
     private static final String SERVICE = "flotilla.member.inactive";
 
     private static final long ANSWER_TIMEOUT_NS = 1_000_000_000L;
@@ -65,11 +74,11 @@ public final class InactiveMembers {
         });
     }
 
-    /** Sets the role of a host. An inactive initial member on it is replaced by a new replica. */
+    /** Sets the role of a host. An inactive initial member on that host is replaced by a new replica. */
     public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec spec, Duration timeout) {
         MembershipEdit edit = new MembershipEdit.OneHost(hostId, spec);
         long deadlineNs = engine.clock().nanoTime() + Request.timeoutNs(timeout);
-        return Futures.then(calls.change(groupId, edit, timeout), result -> {
+        return Futures.then(calls.changeMembership(groupId, edit, timeout), result -> {
             long id = unrecordedMemberOn(result, hostId);
             if (id == 0) {
                 return CompletableFuture.completedFuture(result);
@@ -78,7 +87,7 @@ public final class InactiveMembers {
             return askIfInactive(hostId, key, deadlineNs)
                     .thenCompose(inactive -> inactive
                             ? replace(key, hostId, edit, deadlineNs).exceptionally(cause -> {
-                                throw finishLater(key, hostId, edit, Futures.typed(cause));
+                                throw finishLater(key, hostId, edit, Futures.toFlotillaException(cause));
                             })
                             : CompletableFuture.completedFuture(result));
         });
@@ -86,7 +95,7 @@ public final class InactiveMembers {
 
     private CompletableFuture<Membership> replace(ReplicaKey key, String hostId, MembershipEdit edit, long deadlineNs) {
         return remove(key, hostId, deadlineNs)
-                .thenCompose(removed -> calls.change(key.groupId(), edit, timeUntil(deadlineNs)));
+                .thenCompose(removed -> calls.changeMembership(key.groupId(), edit, timeUntil(deadlineNs)));
     }
 
     /**
@@ -101,7 +110,10 @@ public final class InactiveMembers {
                         + "; repeat the call");
     }
 
-    /** The id of the host's member if the group has not recorded its store, so that no leader invites it; otherwise 0. */
+    /**
+     * Returns the id of the host's member if the membership records no store for it; otherwise 0. No leader invites
+     * such a member.
+     */
     private static long unrecordedMemberOn(Membership membership, String hostId) {
         for (Map.Entry<Long, Member> entry : membership.members().entrySet()) {
             Member member = entry.getValue();
@@ -139,10 +151,11 @@ public final class InactiveMembers {
             }
             MembershipEdit without = new MembershipEdit.Replace(
                     new MembershipEdit.OneHost(hostId, null).targetOf(current.membership()), current.index());
-            return calls.change(key.groupId(), without, timeUntil(deadlineNs))
-                    .exceptionallyCompose(cause -> Futures.typed(cause) instanceof FlotillaException.MembershipChanged
-                            ? remove(key, hostId, deadlineNs)
-                            : CompletableFuture.failedFuture(cause));
+            return calls.changeMembership(key.groupId(), without, timeUntil(deadlineNs))
+                    .exceptionallyCompose(
+                            cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.MembershipChanged
+                                    ? remove(key, hostId, deadlineNs)
+                                    : CompletableFuture.failedFuture(cause));
         });
     }
 
@@ -150,7 +163,9 @@ public final class InactiveMembers {
         return Duration.ofNanos(Math.max(1, deadlineNs - engine.clock().nanoTime()));
     }
 
-    /** Whether this host was wiped, and the polls of placement have found its replica inactive for the grace period. */
+    /**
+     * Whether this host was wiped, and placement's polls have found the replica inactive throughout the grace period.
+     */
     public synchronized boolean isOverdue(ReplicaKey key) {
         Period before = periods.remove(key.groupId());
         if (!wasWiped() || !isInactive(key)) {
@@ -165,7 +180,7 @@ public final class InactiveMembers {
 
     private boolean isInactive(ReplicaKey key) {
         long groupId = key.groupId();
-        if (catalog.removedReplica(groupId) >= key.replicaId()) {
+        if (catalog.highestRemovedReplicaId(groupId) >= key.replicaId()) {
             return true;
         }
         if (catalog.get(groupId) == null) {
@@ -181,6 +196,6 @@ public final class InactiveMembers {
     }
 
     private boolean wasWiped() {
-        return !engine.incarnations().knowFormerStore().isEmpty();
+        return !engine.incarnations().hostsPinningFormerStore().isEmpty();
     }
 }

@@ -18,8 +18,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evens out leaderships. Each host announces how many groups it leads, and gives one away only to a preferred host or to
- * a host that leads at least two fewer. A balanced cluster therefore moves nothing. Runs on its own thread.
+ * Evens out leaderships. Each host announces how many groups it leads, and transfers a leadership only to a preferred
+ * host or to a host that leads at least two groups fewer. A balanced cluster therefore moves nothing. Runs on its own
+ * thread.
  */
 public final class LeaderBalancer implements EngineAgent {
     /**
@@ -30,7 +31,7 @@ public final class LeaderBalancer implements EngineAgent {
 
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
 
-    /** {@code blockedWrites} completes with true if the leader began the transfer and it failed. */
+    /** A leadership transfer. {@code blockedWrites} completes with true if the transfer started and then failed. */
     private record Transfer(String toHost, CompletableFuture<Boolean> blockedWrites) {}
 
     private final LeaderBalancing settings;
@@ -44,8 +45,8 @@ public final class LeaderBalancer implements EngineAgent {
     private long announceAtNs;
     private long roundAtNs;
     /**
-     * The position in the list of led groups at which the next round continues, so that transfers that keep failing
-     * cannot use up every round.
+     * The position in the list of led groups at which the next round continues. Rotating prevents failing transfers
+     * from using up every round.
      */
     private int offset;
 

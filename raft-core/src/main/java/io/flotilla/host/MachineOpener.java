@@ -67,7 +67,7 @@ public final class MachineOpener {
             long commandIndex = machine.open(stop);
             return new ReplicaMachine(
                     machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions, resultMemory);
-        } catch (Throwable e) { // whatever user code throws
+        } catch (Throwable e) { // user code may throw anything
             if (machine != null) {
                 close(key, machine);
             }
@@ -79,8 +79,8 @@ public final class MachineOpener {
     }
 
     /**
-     * Returns the applied index of an on-disk state machine whose last command is at {@code opened}. A snapshot that
-     * it has installed may also cover later internal entries.
+     * Returns the applied index of an on-disk state machine whose last command is at {@code opened}. The result can be
+     * higher if an installed snapshot also covers later internal entries.
      */
     static long appliedIndex(long opened, @Nullable SnapshotRecord snapshot) {
         return snapshot != null && opened >= snapshot.commandIndex() ? Math.max(opened, snapshot.index()) : opened;
@@ -135,7 +135,7 @@ public final class MachineOpener {
         List<SnapshotFile> files = reader.files(directory);
         try {
             machine.recoverFromSnapshot(reader.state(), files, stop);
-        } catch (Throwable e) { // whatever user code throws
+        } catch (Throwable e) { // user code may throw anything
             throw unavailable(key + " state machine cannot recover from its snapshot: " + e, e);
         } finally {
             delete(directory, files);
@@ -148,7 +148,7 @@ public final class MachineOpener {
                 Files.deleteIfExists(file.file());
             }
             Files.deleteIfExists(directory);
-        } catch (IOException e) { // the next restore overwrites it
+        } catch (IOException e) { // the next restore overwrites any leftovers
             LOG.warn("cannot delete a file extracted from a snapshot: {}", e.toString());
         }
     }
@@ -159,15 +159,15 @@ public final class MachineOpener {
      * @param log the terms of the log; null for a replica that never ran
      * @throws FlotillaException.Unavailable if it cannot; the state machine is then closed
      */
-    static void requireFit(ReplicaKey key, ReplicaMachine machine, @Nullable TermRuns log) {
-        String mismatch = mismatch(machine.appliedIndex(), log);
+    static void requireReplayableLog(ReplicaKey key, ReplicaMachine machine, @Nullable TermRuns log) {
+        String mismatch = replayProblem(machine.appliedIndex(), log);
         if (mismatch != null) {
-            throw refused(key, machine, key + " " + mismatch);
+            throw closeAndCreateError(key, machine, key + " " + mismatch);
         }
     }
 
     /** Returns why the log cannot be replayed from {@code appliedIndex}; null if it can. */
-    static @Nullable String mismatch(long appliedIndex, @Nullable TermRuns log) {
+    static @Nullable String replayProblem(long appliedIndex, @Nullable TermRuns log) {
         long lastIndex = log == null ? 0 : log.lastIndex();
         if (appliedIndex > lastIndex) {
             return "state machine has applied index " + appliedIndex + ", but its log ends at " + lastIndex
@@ -181,7 +181,7 @@ public final class MachineOpener {
     }
 
     /** Closes a state machine that cannot be used, and returns the error. */
-    static FlotillaException refused(ReplicaKey key, ReplicaMachine machine, String message) {
+    static FlotillaException closeAndCreateError(ReplicaKey key, ReplicaMachine machine, String message) {
         close(key, machine::close);
         return unavailable(message, null);
     }

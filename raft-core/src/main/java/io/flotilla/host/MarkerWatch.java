@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends a local replica's wait for the committed marker of a consistency check once the replica no longer advances
- * towards it, for example because it is cut off from its leader. Polls run one after another.
+ * Stops waiting for a local replica to apply the marker (the log entry of a consistency check) if the replica makes no
+ * progress, for example because it is cut off from its leader. Polls run one after another.
  */
 final class MarkerWatch {
     private static final long PAUSE_NS = 250_000_000L;
@@ -43,7 +43,10 @@ final class MarkerWatch {
                 MIN_STALL_MS, STALL_ELECTION_TIMEOUTS * replica.config().electionTimeoutMs());
     }
 
-    /** Fails {@code reached} if the replica stops or stalls, or at the deadline. The caller completes it to end the watch. */
+    /**
+     * Fails {@code reached} if the replica stops or stalls, or at the deadline. The caller completes {@code reached} to
+     * end the watch.
+     */
     static void watch(
             Engine engine,
             RequestIntake requests,
@@ -53,8 +56,8 @@ final class MarkerWatch {
         new MarkerWatch(engine, requests, replica, reached, deadlineNs).poll();
     }
 
-    /** The failure of a replica whose state machine is closed before it has been hashed. */
-    static FlotillaException stopped() {
+    /** The error for a replica whose state machine closed before its state was hashed. */
+    static FlotillaException stoppedError() {
         return new FlotillaException.Unavailable(
                 Outcome.NOT_APPLIED, "the replica stopped or installed a snapshot during the check", null);
     }
@@ -64,7 +67,7 @@ final class MarkerWatch {
             return;
         }
         if (replica.machine().isStopping()) {
-            reached.completeExceptionally(stopped());
+            reached.completeExceptionally(stoppedError());
             return;
         }
         long nowNs = requests.nowNs();
@@ -79,7 +82,7 @@ final class MarkerWatch {
             position = nowPosition;
             advancedNs = nowNs;
         } else if (nowNs - advancedNs >= TimeUnit.MILLISECONDS.toNanos(stallMs)) {
-            reached.completeExceptionally(stalled(info));
+            reached.completeExceptionally(stalledError(info));
             return;
         }
         // If this host is overloaded or closes, the watch ends and the check keeps its own timeout.
@@ -101,7 +104,7 @@ final class MarkerWatch {
                 && engine.pendingWriteAgeMs() < stallMs;
     }
 
-    private FlotillaException stalled(GroupInfo info) {
+    private FlotillaException stalledError(GroupInfo info) {
         return new FlotillaException.Unavailable(
                 Outcome.NOT_APPLIED,
                 "the replica has made no progress for " + stallMs / 1_000 + " s at index " + info.appliedIndex()

@@ -153,7 +153,7 @@ public final class OfflineRepair {
         GroupRecord group = host.groupRecord(groupId);
         WriteBatch batch = new WriteBatch();
         batch.remove(new ReplicaKey(groupId, group.replicaId()));
-        // The next start deletes the snapshot files that no record names.
+        // The next start deletes the snapshot files that no record refers to.
         for (String key : RecordKeys.replicaKeys(groupId)) {
             batch.records().add(new RecordWrite(key, null));
         }

@@ -7,7 +7,10 @@ import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls the application's {@code preferredHosts}, so that a failure in it stops neither the balancer nor placement. */
+/**
+ * Wraps the application's {@code preferredHosts}, so that an exception from it stops neither the balancer nor
+ * placement.
+ */
 public final class PreferredHosts implements LongFunction<Set<String>> {
     private static final Logger LOG = LoggerFactory.getLogger(PreferredHosts.class);
 
@@ -30,7 +33,7 @@ public final class PreferredHosts implements LongFunction<Set<String>> {
     public Set<String> apply(long groupId) {
         try {
             return new TreeSet<>(function.apply(groupId));
-        } catch (Throwable e) { // whatever user code throws
+        } catch (Throwable e) { // user code may throw anything
             if (!logged) {
                 LOG.warn(
                         "preferredHosts failed for group {}, so any host may lead it; this is logged once", groupId, e);

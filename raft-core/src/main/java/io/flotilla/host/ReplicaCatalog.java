@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaCatalog {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCatalog.class);
 
-    /** What is needed to start one replica. Changed only by the thread that is starting or stopping it. */
+    /** What is needed to start one replica. Changed only by the thread that is starting or stopping the replica. */
     static final class Entry {
         final GroupRecord group;
         /** The replica's settings, without the initial members. */
@@ -53,9 +53,9 @@ public final class ReplicaCatalog {
         InitialState restart;
         /** The reason of a quarantine that was recorded before the host was opened. */
         volatile @Nullable String quarantine;
-        /** The replica failed in this process, so its state must be read from the log store again. */
+        /** Whether the replica failed in this process, so its state must be read from the log store again. */
         boolean failed;
-        /** Its on-disk state machine failed to sync in this process. */
+        /** Whether the replica's on-disk state machine failed to sync in this process. */
         boolean syncFailed;
         /** The latest checkpoint of the session table of an on-disk state machine. */
         StoredRecord.@Nullable SessionsRecord sessions;
@@ -84,14 +84,16 @@ public final class ReplicaCatalog {
     /** The last initial membership, cached so that consecutive groups with equal members share one object. */
     private List<MembershipEntry> lastInitial = List.of();
 
-    /** Reads the records of {@code store}, and deletes the snapshot files that none of them names. */
+    /** Reads the records of {@code store}, and deletes the snapshot files that no record refers to. */
     public ReplicaCatalog(LogDb store, SnapshotStorage snapshots) {
         this.store = store;
         Map<String, byte[]> records = store.records();
         records.forEach((key, bytes) -> {
             if (RecordKeys.isGroupKey(key)) {
                 GroupRecord read = HostIdentity.decode(key, bytes, GroupRecord.class);
-                Membership shared = initial(read.initialMembership()).get(0).membership();
+                Membership shared = initialMembershipEntries(read.initialMembership())
+                        .get(0)
+                        .membership();
                 Entry entry = new Entry(
                         new GroupRecord(read.groupId(), read.replicaId(), read.groupUid(), read.kindCode(), shared));
                 load(entry, records);
@@ -103,13 +105,14 @@ public final class ReplicaCatalog {
                 RemovedRecord deleted = HostIdentity.decode(key, bytes, RemovedRecord.class);
                 uncleaned.add(new ReplicaKey(deleted.groupId(), deleted.replicaId()));
             } else if (RecordKeys.isReplicaKey(key)) {
-                HostIdentity.decode(key, bytes, StoredRecord.class); // reports corruption even if the replica is gone
+                // Decode only to detect corruption, even if the replica is gone.
+                HostIdentity.decode(key, bytes, StoredRecord.class);
             }
         });
         for (RecoveredLog log : store.recovered()) {
             Entry entry = entries.get(log.key().groupId());
             if (entry != null && entry.key().equals(log.key())) {
-                entry.restart = restart(entry.group, log, records);
+                entry.restart = restartState(entry.group, log, records);
             }
         }
         deleteUnrecorded(snapshots);
@@ -132,13 +135,13 @@ public final class ReplicaCatalog {
         return bytes == null ? null : HostIdentity.decode(key, bytes, type);
     }
 
-    private InitialState restart(GroupRecord group, RecoveredLog log, Map<String, byte[]> records) {
+    private InitialState restartState(GroupRecord group, RecoveredLog log, Map<String, byte[]> records) {
         List<MembershipEntry> recorded = recordedMemberships(group, log, records);
         return new InitialState(
                 log.hardState(),
                 log.terms(),
                 log.lastWriteId(),
-                recorded.isEmpty() ? initial(group.initialMembership()) : recorded,
+                recorded.isEmpty() ? initialMembershipEntries(group.initialMembership()) : recorded,
                 0);
     }
 
@@ -164,7 +167,7 @@ public final class ReplicaCatalog {
     }
 
     /** Returns an initial membership as entry 1 of term 1. */
-    synchronized List<MembershipEntry> initial(Membership membership) {
+    synchronized List<MembershipEntry> initialMembershipEntries(Membership membership) {
         if (lastInitial.isEmpty() || !lastInitial.get(0).membership().equals(membership)) {
             lastInitial = List.of(new MembershipEntry(1, 1, membership));
         }
@@ -220,7 +223,7 @@ public final class ReplicaCatalog {
                     null);
         }
         RecoveredLog log = stored.log();
-        entry.restart = log == null ? null : restart(entry.group, log, stored.records());
+        entry.restart = log == null ? null : restartState(entry.group, log, stored.records());
         entry.failed = false;
     }
 
@@ -256,7 +259,7 @@ public final class ReplicaCatalog {
     }
 
     /** The highest replica id of the group that was removed from this host; 0 if there is none. */
-    synchronized long removedReplica(long groupId) {
+    synchronized long highestRemovedReplicaId(long groupId) {
         RemovedRecord tombstone = removed.get(groupId);
         return tombstone == null ? 0 : tombstone.replicaId();
     }
@@ -275,7 +278,7 @@ public final class ReplicaCatalog {
         Entry entry = entries.get(key.groupId());
         if (entry != null && entry.key().equals(key)) {
             entries.remove(key.groupId());
-            if (key.replicaId() >= removedReplica(key.groupId())) {
+            if (key.replicaId() >= highestRemovedReplicaId(key.groupId())) {
                 removed.put(key.groupId(), new RemovedRecord(key.groupId(), key.replicaId(), entry.group.groupUid()));
             }
         }
@@ -300,10 +303,10 @@ public final class ReplicaCatalog {
     }
 
     /**
-     * The deleted replicas whose cleanup was pending when the host was opened, unless their group has a new replica
-     * here.
+     * The deleted replicas whose cleanup was pending when the host was opened, except those whose group has a new
+     * replica here.
      */
-    synchronized List<ReplicaKey> uncleaned() {
+    synchronized List<ReplicaKey> pendingCleanups() {
         return uncleaned.stream()
                 .filter(key -> !entries.containsKey(key.groupId()))
                 .toList();

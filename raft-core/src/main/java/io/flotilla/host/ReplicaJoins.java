@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts the replicas to which leaders invite this host, if the application or its resolver wants them. Thread safe. */
+/**
+ * Starts the replicas to which leaders invite this host, if the application or its resolver wants them. Thread safe.
+ */
 public final class ReplicaJoins {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaJoins.class);
 
@@ -43,12 +45,12 @@ public final class ReplicaJoins {
 
     void onInvited(Invitation invitation) {
         long groupId = invitation.groupId();
-        boolean current = invitation.replicaId() > catalog.removedReplica(groupId)
+        boolean current = invitation.replicaId() > catalog.highestRemovedReplicaId(groupId)
                 && invitation.replicaId() != invitation.leaderId()
-                && !engine.destroyed().contains(groupId)
+                && !engine.destroyedGroups().contains(groupId)
                 && failures.mayJoin(groupId);
         if (current) {
-            resolve(groupId);
+            askResolver(groupId);
         }
         CompletableFuture<@Nullable Void> opened;
         ReplicaSlot slot;
@@ -97,8 +99,8 @@ public final class ReplicaJoins {
         }
     }
 
-    /** Asks the resolver about a group that has no replica here, and registers a join if it accepts. */
-    private void resolve(long groupId) {
+    /** Asks the resolver about a group that has no replica here, and registers a join if the resolver accepts. */
+    private void askResolver(long groupId) {
         if (resolver == null || !lifecycle.isVacant(groupId)) {
             return;
         }
@@ -119,7 +121,7 @@ public final class ReplicaJoins {
                     replicas.remove(groupId);
                 }
             }
-        } catch (Throwable e) { // whatever user code throws
+        } catch (Throwable e) { // user code may throw anything
             if (failures.onJoinFailed(groupId, "the resolver failed, so the invitation is declined: " + e)) {
                 LOG.warn("the resolver failed for group {}, so its invitation is declined: {}", groupId, e.toString());
             }
@@ -127,7 +129,7 @@ public final class ReplicaJoins {
     }
 
     /** Describes each pending join. */
-    List<String> describe() {
+    List<String> describePendingJoins() {
         Map<Long, String> lines = new TreeMap<>();
         synchronized (lifecycle.lock) {
             lifecycle.slots.forEach((group, slot) -> {

@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts and stops the replicas of a host. Thread safe.
  *
- * <p>A group has a {@link ReplicaSlot} from its start until its last state machine is released, and cannot be started again
- * in that time. So two state machine instances of one replica never overlap. User code runs outside the lock, so a slow
- * state machine delays only its own group.
+ * <p>A group has a {@link ReplicaSlot} from its start until its last state machine is released, and cannot be started
+ * again in that time. So two state machine instances of one replica never overlap. User code runs outside the lock, so
+ * a slow state machine delays only its own group.
  */
 public final class ReplicaLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLifecycle.class);
@@ -69,7 +69,7 @@ public final class ReplicaLifecycle {
         this.resolver = resolver;
         this.failures = new StartFailures(engine.clock());
         this.cleanup = new StateCleanup(resolver, engine);
-        catalog.uncleaned().forEach(cleanup::run);
+        catalog.pendingCleanups().forEach(cleanup::run);
     }
 
     /** Starts a replica, or waits for an invitation to join. Blocks while the state machine opens. */
@@ -77,7 +77,9 @@ public final class ReplicaLifecycle {
         start(group, factory, null);
     }
 
-    /** As {@link #start(GroupConfig, StateMachineFactory)}; a new group starts from {@code imported} unless that is null. */
+    /**
+     * As {@link #start(GroupConfig, StateMachineFactory)}; a new group starts from {@code imported} if a file is given.
+     */
     void start(GroupConfig group, StateMachineFactory factory, @Nullable Path imported) {
         long groupId = group.groupId();
         requireOpen();
@@ -140,7 +142,7 @@ public final class ReplicaLifecycle {
         ReplicaSlot slot = new ReplicaSlot(factory, group);
         slots.put(group.groupId(), slot);
         replicas.remove(group.groupId());
-        engine.expect(group.groupId());
+        engine.expectInvitation(group.groupId());
     }
 
     private void awaitPredecessor(long groupId) {
@@ -185,7 +187,7 @@ public final class ReplicaLifecycle {
         return closed || slot.state() == State.STOPPING;
     }
 
-    /** Hands a replica to its worker, unless it was stopped while its state machine opened. */
+    /** Hands a replica to its worker, unless the replica was stopped while its state machine opened. */
     void activate(ReplicaSlot slot, ReplicaStarter.Prepared prepared) {
         ReplicaHandle handle = prepared.command().handle();
         synchronized (lock) {
@@ -204,7 +206,7 @@ public final class ReplicaLifecycle {
         throw new FlotillaException.Stopped(Outcome.NOT_APPLIED, handle.key() + " was stopped while it was starting");
     }
 
-    /** Ends what {@link ReplicaSlot#beginOpening} began, whether or not the replica was activated. */
+    /** Ends the opening phase that {@link ReplicaSlot#beginOpening} began, whether or not the replica was activated. */
     void endOpening(ReplicaSlot slot, CompletableFuture<@Nullable Void> opened) {
         synchronized (lock) {
             slot.endOpening(opened);
@@ -216,7 +218,7 @@ public final class ReplicaLifecycle {
     public GroupConfig recordedSettings(long groupId) {
         ReplicaCatalog.Entry entry = catalog.get(groupId);
         if (entry == null) {
-            throw engine.destroyed().contains(groupId)
+            throw engine.destroyedGroups().contains(groupId)
                     ? new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)
                     : ReplicaStarter.neverStarted(groupId);
         }
@@ -231,7 +233,7 @@ public final class ReplicaLifecycle {
 
     /** Whether this host has or had a replica of the group. */
     public boolean wasEverHere(long groupId) {
-        return !isVacant(groupId) || catalog.removedReplica(groupId) != 0;
+        return !isVacant(groupId) || catalog.highestRemovedReplicaId(groupId) != 0;
     }
 
     public void onInstalling(ReplicaHandle handle, InitialState next) {
@@ -281,9 +283,9 @@ public final class ReplicaLifecycle {
             ReplicaSlot slot = slots.get(key.groupId());
             ReplicaHandle handle = replicas.get(key.groupId());
             if (!closed && slot != null && handle != null && handle.key().equals(key)) {
-                // If the replica never received an entry, wait for another invitation. It was either started by a
-                // delayed invitation for a cancelled addition, or is a rejected initial member, which can only return
-                // by joining.
+                // If the replica never received an entry, wait for another invitation. Either a delayed invitation
+                // started the replica after its addition was cancelled, or the replica is a rejected initial member,
+                // which can only return by joining.
                 slot.rejoins = resolver == null
                         && !handle.isDestroyed()
                         && slot.state() != State.STOPPING
@@ -319,7 +321,8 @@ public final class ReplicaLifecycle {
     /** Stops a replica, or cancels its start or join. Completes when its state machine is released. */
     public CompletableFuture<@Nullable Void> stop(long groupId) {
         synchronized (lock) {
-            requireOpen(); // under the lock, so that a concurrent close either refuses this stop or completes it
+            // Check under the lock, so that a concurrent close either refuses this stop or completes it.
+            requireOpen();
             ReplicaSlot slot = slots.get(groupId);
             ReplicaHandle handle = replicas.remove(groupId);
             failures.clear(groupId);
@@ -351,7 +354,7 @@ public final class ReplicaLifecycle {
                 .thenCompose(nothing -> {
                     synchronized (lock) {
                         slots.remove(groupId);
-                        if (engine.destroyed().contains(groupId)) {
+                        if (engine.destroyedGroups().contains(groupId)) {
                             replicas.remove(groupId);
                         } else if (slot.rejoins && handle != null && replicas.get(groupId) == handle) {
                             awaitInvitation(handle.config(), slot.factory);
@@ -386,7 +389,8 @@ public final class ReplicaLifecycle {
                 return CompletableFuture.failedFuture(
                         before != null ? occupiedError(groupId, before) : new FlotillaException.UnknownGroup(groupId));
             }
-            ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null); // never opened
+            // This slot never opens a state machine, so the factory is unused.
+            ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null);
             deleted = slot.beginStopping();
             failures.clear(groupId);
             slots.put(groupId, slot);
@@ -423,7 +427,7 @@ public final class ReplicaLifecycle {
     }
 
     /** The groups whose state machine is being opened here for a replica that is not running yet. */
-    public SortedSet<Long> opening() {
+    public SortedSet<Long> openingGroups() {
         SortedSet<Long> groups = new TreeSet<>();
         synchronized (lock) {
             slots.forEach((group, slot) -> {
@@ -452,7 +456,7 @@ public final class ReplicaLifecycle {
         }
     }
 
-    /** Fails the stops that still wait for user code after the host has closed. */
+    /** Fails the stop calls that still wait for user code after the host has closed. */
     public void abandonStops() {
         List<ReplicaSlot> remaining;
         synchronized (lock) {

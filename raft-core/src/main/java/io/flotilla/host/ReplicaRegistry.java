@@ -20,7 +20,7 @@ public final class ReplicaRegistry {
     private final TreeMap<Long, ReplicaHandle> inOrder = new TreeMap<>();
 
     private final Object changesLock = new Object();
-    /** The groups that changed since the monitor last asked; null until it first does. */
+    /** The groups that changed since the last call of {@link #takeChanges}; null before the first call. */
     private @Nullable LongHashSet changes;
 
     private final LongConsumer watcher = this::onChange;
@@ -42,7 +42,7 @@ public final class ReplicaRegistry {
             byGroup.put(groupId, handle);
             inOrder.put(groupId, handle);
         }
-        handle.watch(watcher);
+        handle.setWatcher(watcher);
         onChange(groupId);
     }
 
@@ -71,7 +71,10 @@ public final class ReplicaRegistry {
         }
     }
 
-    /** Returns the groups whose replica was added, removed or changed since the last call, in order; at first, all. */
+    /**
+     * Returns the groups whose replica was added, removed or changed since the last call, in order. The first call
+     * returns all groups.
+     */
     List<Long> takeChanges() {
         LongHashSet taken;
         synchronized (changesLock) {

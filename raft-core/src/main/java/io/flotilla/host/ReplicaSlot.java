@@ -28,7 +28,7 @@ final class ReplicaSlot {
     final StateMachineFactory factory;
     /** Whether the resolver created this slot for an invitation. */
     boolean resolved;
-    /** The replica failed and its quarantine was lifted, so the next start replaces it. */
+    /** Whether the replica failed and its quarantine was lifted, so the next start replaces it. */
     boolean resumed;
     /** Whether the host waits for another invitation to the group after this replica has been removed and released. */
     boolean rejoins;
@@ -64,7 +64,7 @@ final class ReplicaSlot {
         return opened;
     }
 
-    /** Completes when the slot is released; null unless it is {@code STOPPING}. Any thread. */
+    /** Completes when the slot is released; null unless it is {@code STOPPING}. Thread safe. */
     @Nullable
     CompletableFuture<@Nullable Void> stopped() {
         return stopped;

@@ -92,7 +92,7 @@ public final class ReplicaStarter {
                     "group " + group.groupId() + ": electionTimeoutMs (" + group.electionTimeoutMs()
                             + ") must be more than twice the host's heartbeatIntervalMs (" + heartbeatMs + ")");
         }
-        if (engine.destroyed().contains(group.groupId())) {
+        if (engine.destroyedGroups().contains(group.groupId())) {
             throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, group.groupId());
         }
         String failure = engine.fatalFailure();
@@ -158,33 +158,33 @@ public final class ReplicaStarter {
                 imported.hardState(),
                 new TermRuns(snapshot.index(), snapshot.term()),
                 first.writeId(),
-                catalog.initial(entry.group.initialMembership()),
+                catalog.initialMembershipEntries(entry.group.initialMembership()),
                 snapshot.index());
-        return prepared(entry, handle(group, entry.group, machine), state, first);
+        return buildStart(entry, createHandle(group, entry.group, machine), state, first);
     }
 
     private Prepared bootstrap(GroupConfig group, long groupUid, StateMachineFactory factory, StopSignal stop) {
-        List<MembershipEntry> initial = catalog.initial(group.foundingMembership());
+        List<MembershipEntry> initial = catalog.initialMembershipEntries(group.foundingMembership());
         Membership members = initial.get(0).membership();
         ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
                 group.groupId(), group.replicaId(), groupUid, factory.kind().code(), members));
         ReplicaMachine machine = machines.open(entry.key(), factory, null, stop);
-        MachineOpener.requireFit(entry.key(), machine, null);
+        MachineOpener.requireReplayableLog(entry.key(), machine, null);
 
         EntryBlock block =
                 EntryBlockBuilder.single(EntryKind.MEMBERSHIP, MembershipCodec.encode(members), 1, 1, groupUid);
         HardState hardState = new HardState(1, 0, 1);
         TermRuns terms = new TermRuns(0, 0);
         terms.append(1, 1, 1);
-        return prepared(
+        return buildStart(
                 entry,
-                handle(group, entry.group, machine),
+                createHandle(group, entry.group, machine),
                 new InitialState(hardState, terms, 1, initial, 0),
                 new LogWrite(entry.key(), groupUid, 1, hardState, 1, List.of(block), 0));
     }
 
     private void requireInitialMember(GroupConfig group) {
-        long removed = catalog.removedReplica(group.groupId());
+        long removed = catalog.highestRemovedReplicaId(group.groupId());
         if (removed != 0) {
             throw new FlotillaException.InvalidRequest("replica " + removed + " of group " + group.groupId()
                     + " was removed from this host; rejoin with GroupConfig.joining");
@@ -212,7 +212,7 @@ public final class ReplicaStarter {
                         || entry.group.initialMembership().equals(group.foundingMembership()));
     }
 
-    /** Rejects initial members whose host id no host can have. */
+    /** Rejects initial members with an invalid host id. */
     public static void requireValidHosts(GroupConfig group) {
         group.foundingMembership().voters().forEach((id, host) -> {
             String problem = HostIds.problem(host);
@@ -231,7 +231,7 @@ public final class ReplicaStarter {
 
     private Prepared restart(
             ReplicaCatalog.Entry entry, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
-        requireAgreement(entry.group, group, factory.kind());
+        requireMatchesRecord(entry.group, group, factory.kind());
         if (entry.failed) {
             catalog.reload(entry);
         }
@@ -245,12 +245,12 @@ public final class ReplicaStarter {
         String quarantine = entry.quarantine;
         if (quarantine != null) {
             LOG.error("{} is quarantined: {}", entry.key(), quarantine);
-            ReplicaHandle handle = handle(
+            ReplicaHandle handle = createHandle(
                     entry.settings, entry.group, new ReplicaMachine(new NoMachine(factory.kind(), quarantine), 0));
             return new Prepared(entry, new Control.Start(handle, state, null, List.of(), List.of(), quarantine));
         }
         ReplicaMachine machine = open(entry, state.terms(), factory, stop);
-        MachineOpener.requireFit(entry.key(), machine, state.terms());
+        MachineOpener.requireReplayableLog(entry.key(), machine, state.terms());
         boolean fromSnapshot = entry.snapshot != null && entry.snapshot.installing();
         if (machine.kind() == StateMachineKind.ON_DISK
                 && !fromSnapshot
@@ -259,11 +259,14 @@ public final class ReplicaStarter {
             SessionRecovery.restore(
                     entry.key(), machine, entry.sessions, state.terms().firstIndex(), catalog.store());
         }
-        return prepared(
-                entry, handle(group, entry.group, machine), state.withAppliedIndex(machine.appliedIndex()), null);
+        return buildStart(
+                entry, createHandle(group, entry.group, machine), state.withAppliedIndex(machine.appliedIndex()), null);
     }
 
-    /** Opens the state machine. An on-disk one that is behind the start of the log is restored from the snapshot. */
+    /**
+     * Opens the state machine. If an on-disk state machine is behind the start of the log, restores it from the
+     * snapshot.
+     */
     private ReplicaMachine open(
             ReplicaCatalog.Entry entry, TermRuns log, StateMachineFactory factory, StopSignal stop) {
         SnapshotRecord snapshot = entry.snapshot;
@@ -284,14 +287,14 @@ public final class ReplicaStarter {
                 log.firstIndex(),
                 snapshot.index());
         MachineOpener.close(entry.key(), machine::close);
-        // Recorded first, so that a half-restored state machine is not trusted after a crash.
+        // Record the install first, so that a half-restored state machine is not trusted after a crash.
         SnapshotRecord installing = snapshot.withInstalling(true);
-        engine.await(engine.workers().saveRecord(snapshot.groupId(), write(installing)), RECORD_TIMEOUT);
+        engine.await(engine.workers().saveRecord(snapshot.groupId(), snapshotRecordWrite(installing)), RECORD_TIMEOUT);
         entry.snapshot = installing;
         return machines.open(entry.key(), factory, installing, stop);
     }
 
-    private static void requireAgreement(GroupRecord record, GroupConfig group, StateMachineKind kind) {
+    private static void requireMatchesRecord(GroupRecord record, GroupConfig group, StateMachineKind kind) {
         String which = "group " + group.groupId() + " is recorded on this host ";
         if (record.replicaId() != group.replicaId() && group.replicaId() != GroupConfig.JOINING) {
             throw new FlotillaException.InvalidRequest(which + "with replica " + record.replicaId()
@@ -324,7 +327,8 @@ public final class ReplicaStarter {
         }
         StateMachineFactory factory = invitation.witness() ? WitnessMachine.FACTORY : offered;
         SortedMap<Long, Member> members = new TreeMap<>();
-        // Record the leader's current store, because this host may have pinned an earlier store of the leader's host.
+        // Record the leader's current store, because this host may have persisted an earlier store incarnation of the
+        // leader's host.
         members.put(
                 invitation.leaderId(),
                 Member.of(invitation.leaderHost(), MemberRole.VOTER).withStore(invitation.leaderStore()));
@@ -341,20 +345,23 @@ public final class ReplicaStarter {
         ReplicaKey key = entry.key();
         ReplicaMachine machine = machines.open(key, factory, null, stop);
         if (machine.appliedIndex() > 0) {
-            throw MachineOpener.refused(
+            throw MachineOpener.closeAndCreateError(
                     key,
                     machine,
                     key + " is a new replica, but its state machine already has data up to index "
                             + machine.appliedIndex() + "; delete the data of the former replica and join again");
         }
-        return prepared(
+        return buildStart(
                 entry,
-                handle(group, entry.group, machine),
+                createHandle(group, entry.group, machine),
                 new InitialState(HardState.EMPTY, new TermRuns(0, 0), 1, known, 0),
                 new LogWrite(key, invitation.groupUid(), 1, HardState.EMPTY, 0, List.of(), 0));
     }
 
-    /** Creates the successor of a released state machine from the snapshot that its replica has installed. */
+    /**
+     * Creates a new state machine from the snapshot that the replica has installed, once the old state machine is
+     * released.
+     */
     Prepared prepareInstalled(
             ReplicaCatalog.Entry entry,
             ReplicaHandle before,
@@ -364,15 +371,15 @@ public final class ReplicaStarter {
         entry.snapshot = before.snapshot();
         ReplicaMachine machine =
                 machines.open(before.key(), entry.isWitness() ? WitnessMachine.FACTORY : factory, entry.snapshot, stop);
-        // A handle learns from its first membership whether it is a witness. The snapshot's membership cannot be used
-        // for that, because it may predate this replica.
+        // A handle learns from its first membership whether the replica is a witness. The snapshot's membership cannot
+        // be used for that, because it may predate this replica.
         Membership known = entry.isWitness() ? entry.group.initialMembership() : before.membership();
         ReplicaHandle handle =
                 new ReplicaHandle(before.config(), before.groupUid(), before.worker(), known, machine, engine.memory());
-        return prepared(entry, handle, next.withAppliedIndex(machine.appliedIndex()), null);
+        return buildStart(entry, handle, next.withAppliedIndex(machine.appliedIndex()), null);
     }
 
-    private ReplicaHandle handle(GroupConfig group, GroupRecord record, ReplicaMachine machine) {
+    private ReplicaHandle createHandle(GroupConfig group, GroupRecord record, ReplicaMachine machine) {
         return new ReplicaHandle(
                 group.withoutFounders().withReplicaId(record.replicaId()),
                 record.groupUid(),
@@ -382,7 +389,7 @@ public final class ReplicaStarter {
                 engine.memory());
     }
 
-    private Prepared prepared(
+    private Prepared buildStart(
             ReplicaCatalog.Entry entry, ReplicaHandle handle, InitialState state, @Nullable LogWrite firstWrite) {
         long groupId = entry.group.groupId();
         List<RecordWrite> records = new ArrayList<>();
@@ -406,7 +413,7 @@ public final class ReplicaStarter {
         if (snapshot != null) {
             handle.publishSnapshot(snapshot.withInstalling(false));
             if (snapshot.installing()) {
-                records.add(write(snapshot.withInstalling(false)));
+                records.add(snapshotRecordWrite(snapshot.withInstalling(false)));
             }
             if (snapshot.installing() && handle.machine().kind() == StateMachineKind.ON_DISK) {
                 entry.sessions = handle.machine().checkpointSessions();
@@ -423,7 +430,7 @@ public final class ReplicaStarter {
         return new Prepared(entry, new Control.Start(handle, state, firstWrite, records, waitFor, null));
     }
 
-    private static RecordWrite write(SnapshotRecord snapshot) {
+    private static RecordWrite snapshotRecordWrite(SnapshotRecord snapshot) {
         return new RecordWrite(RecordKeys.snapshotKey(snapshot.groupId()), RecordCodec.encode(snapshot));
     }
 

@@ -42,7 +42,7 @@ public final class RequestIntake {
         this.replicas = replicas;
     }
 
-    /** Proposes a copy of {@code payload}, or if that is null, of a range of {@code buffer}. */
+    /** Proposes a copy of {@code payload}. If {@code payload} is null, copies a range of {@code buffer} instead. */
     public CompletableFuture<ProposalResult> propose(
             long groupId,
             int length,
@@ -88,7 +88,7 @@ public final class RequestIntake {
     }
 
     private CompletableFuture<ProposalResult> refuse(FlotillaException cause) {
-        return metrics().refused(HostMetrics.Operation.PROPOSAL, cause);
+        return metrics().countRefusal(HostMetrics.Operation.PROPOSAL, cause);
     }
 
     /** Gives a request its memory permit and queues it, or fails it. */
@@ -102,7 +102,7 @@ public final class RequestIntake {
         }
     }
 
-    /** Returns null, or the reason why the request is refused. */
+    /** Acquires the request's memory permit. Returns null on success, and otherwise the error. */
     private @Nullable FlotillaException acquirePermit(RoutedRequest<?> request) {
         boolean forGroup = !(request instanceof HostCallRequest);
         ReplicaHandle handle = forGroup ? replicas.member(request.groupId()) : null;
@@ -115,7 +115,7 @@ public final class RequestIntake {
         if (engine.isStoreFull()) {
             return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
         }
-        return request.acquirePermit(handle.limit()) ? null : handle.busy();
+        return request.acquirePermit(handle.limit()) ? null : handle.busyError();
     }
 
     /** The memory limit that proposals to this group count against. */
@@ -126,11 +126,13 @@ public final class RequestIntake {
 
     private void enqueue(Request request) {
         if (!engine.workers().of(request.groupId()).offer(request)) {
-            request.reject(Inbox.full());
+            request.reject(Inbox.queueFullError());
         }
     }
 
-    /** Calls {@code then} after a pause, or with a cause if the host is overloaded or closes. */
+    /**
+     * Calls {@code then} after {@code delayNs}. If the host is overloaded or closes, calls it with an error instead.
+     */
     void delay(long groupId, long delayNs, CallerFuture.Observer<@Nullable Void> then) {
         DelayRequest delay = new DelayRequest(groupId, delayNs);
         delay.observe(then);
@@ -207,8 +209,8 @@ public final class RequestIntake {
     }
 
     /**
-     * Throws if {@code otherHost} is evidently not a member, because released programs expect that error to be thrown. A
-     * replica that may have missed the addition of that host leaves the decision to the leader.
+     * Throws if {@code otherHost} is evidently not a member, because programs written for earlier releases expect that
+     * error to be thrown. A replica that may have missed the addition of that host leaves the decision to the leader.
      */
     public void requirePossibleMember(long groupId, String otherHost) {
         ReplicaHandle handle = replicas.member(groupId);
@@ -225,7 +227,7 @@ public final class RequestIntake {
     }
 
     /** Returns the local replica of a group, or throws if there is none or it was removed. */
-    public ReplicaHandle member(long groupId) {
+    public ReplicaHandle requireMember(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
         if (handle == null) {
             throw noReplica(groupId);
@@ -233,10 +235,10 @@ public final class RequestIntake {
         return handle;
     }
 
-    /** As {@link #member}, but also throws if the replica is a witness or holds the data of a second cluster. */
-    public ReplicaHandle fullReplica(long groupId) {
+    /** As {@link #requireMember}, but also throws if the replica is a witness or holds the data of a second cluster. */
+    public ReplicaHandle requireFullReplica(long groupId) {
         lifecycle.requireOpen();
-        ReplicaHandle handle = member(groupId);
+        ReplicaHandle handle = requireMember(groupId);
         if (handle.isWitness()) {
             throw new FlotillaException.WitnessReplica(groupId);
         }
@@ -247,7 +249,7 @@ public final class RequestIntake {
     }
 
     private FlotillaException noReplica(long groupId) {
-        return engine.destroyed().contains(groupId)
+        return engine.destroyedGroups().contains(groupId)
                 ? new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)
                 : new FlotillaException.UnknownGroup(groupId);
     }

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * timed out may still be in the log.
  */
 abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T> implements CallerFuture.Observer<T> {
-    /** A leader that is cut off never answers, so an attempt is given up after this time. It doubles each time. */
+    /**
+     * The timeout of the first attempt, doubled after each timeout. Attempts need a timeout because a partitioned
+     * leader never answers.
+     */
     private static final long FIRST_ATTEMPT_NS = 2_000_000_000L;
 
     private static final long PAUSE_NS = 10_000_000L;
@@ -40,7 +43,7 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
         this.effect = effect;
     }
 
-    /** Sends the first attempt, and returns this. */
+    /** Sends the first attempt, and returns this future. */
     final CompletableFuture<T> start(long timeoutNs) {
         long nowNs = requests.nowNs();
         deadlineNs = nowNs + timeoutNs;
@@ -72,7 +75,7 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
             complete(result);
             return;
         }
-        FlotillaException failure = Futures.typed(cause);
+        FlotillaException failure = Futures.toFlotillaException(cause);
         if (effect == Effect.NONE_YET && failure.outcome() != Outcome.NOT_APPLIED) {
             effect = Effect.POSSIBLE;
         }
@@ -86,7 +89,7 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
         requests.delay(groupId, PAUSE_NS, (nothing, refusal) -> {
             long nowNs = requests.nowNs();
             if (refusal != null) {
-                giveUp(Futures.typed(refusal));
+                giveUp(Futures.toFlotillaException(refusal));
             } else if (deadlineNs - nowNs <= 0) {
                 giveUp(failure);
             } else {

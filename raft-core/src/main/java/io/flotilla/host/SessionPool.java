@@ -17,18 +17,23 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shared session per group, opened on first use. Callers wait for the same opening, each until its own deadline.
- * Thread safe; no future is completed under a lock.
+ * One shared session per group, opened on first use. Concurrent callers share one attempt to open the session, each
+ * until its own deadline. Thread safe; no future is completed under a lock.
  */
 final class SessionPool {
-    /** A waiter checks its deadline at least this often, so that its timer ends soon after it is served. */
+    /**
+     * A waiter checks its deadline at least this often, so that its timer ends soon after the waiter gets its session.
+     */
     private static final long CHECK_NS = 250_000_000L;
-    /** An opening can give up this long before its deadline. */
+    /** An attempt to open a session may time out this long before its deadline. */
     private static final long EARLY_NS = 50_000_000L;
-    /** The shortest timeout of an opening, so that callers with short timeouts eventually get a session. */
+    /** The minimum timeout for opening a session, so that callers with short timeouts eventually get a session. */
     private static final long MIN_OPEN_NS = 2_000_000_000L;
 
-    /** The memory that waiters leave free, because the opening itself counts against the same limit. */
+    /**
+     * The bytes that waiters leave free, because the request that opens the session counts against the same memory
+     * limit.
+     */
     private static final long OPENING_BYTES = 512;
 
     private static final class Waiter extends CallerFuture<ClientSession> {
@@ -78,7 +83,7 @@ final class SessionPool {
         }
         MemoryLimit limit = requests.limitOf(groupId);
         long weight = (long) payloadBytes + RoutedRequest.OVERHEAD_BYTES;
-        if (!limit.admit(weight + OPENING_BYTES)) {
+        if (!limit.tryAcquire(weight + OPENING_BYTES)) {
             return CompletableFuture.failedFuture(
                     new FlotillaException.Busy("the proposals that wait for a session of group " + groupId
                             + " have reached the memory limit; back off"));
@@ -118,7 +123,7 @@ final class SessionPool {
             } else if (nowNs + timeoutNs - requests.nowNs() <= EARLY_NS) {
                 reopenIfAwaited(groupId);
             } else {
-                FlotillaException failure = notApplied(groupId, Futures.typed(cause));
+                FlotillaException failure = notApplied(groupId, Futures.toFlotillaException(cause));
                 takeWaiters(groupId, null).forEach(waiter -> waiter.completeExceptionally(failure));
             }
         });
@@ -132,7 +137,7 @@ final class SessionPool {
         return Objects.requireNonNull(opening.remove(groupId));
     }
 
-    /** The opening has timed out. Callers that joined it later may still have time. */
+    /** Called when opening the session has timed out. Tries again if callers that arrived later are still waiting. */
     private void reopenIfAwaited(long groupId) {
         OptionalLong deadlineNs;
         synchronized (this) {
@@ -165,7 +170,7 @@ final class SessionPool {
             if (refusal == null) {
                 watchDeadline(groupId, waiter);
             } else {
-                fail(groupId, waiter, notApplied(groupId, Futures.typed(refusal)));
+                fail(groupId, waiter, notApplied(groupId, Futures.toFlotillaException(refusal)));
             }
         });
     }
@@ -180,7 +185,10 @@ final class SessionPool {
         waiter.completeExceptionally(failure);
     }
 
-    /** The session may have been opened, but the caller's command was not proposed. */
+    /**
+     * Returns the failure with the outcome {@code NOT_APPLIED}: the session may have been opened, but the caller's
+     * command was not proposed.
+     */
     private static FlotillaException notApplied(long groupId, FlotillaException failure) {
         String message = "cannot open a session of group " + groupId + ": " + failure.getMessage();
         if (failure.outcome() == Outcome.NOT_APPLIED) {

@@ -7,7 +7,7 @@ import io.flotilla.model.EntryKind;
 import io.flotilla.request.Proposal;
 import java.util.Arrays;
 
-/** Proposes a session entry until it is applied. The group recognises a repeated entry. */
+/** Proposes a session entry until it is applied. The group deduplicates repeated entries. */
 class SessionProposal extends RetriedRequest<ProposalResult> {
     private final byte[] entry;
 

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rebuilds the session table of an on-disk state machine at a restart. The state machine may be ahead of the last
  * checkpoint, so the entries between the two are applied to the table only. A checkpoint is written at every sync that
- * follows a change of the table, before the log is compacted; so compacted entries after it never changed the table.
+ * follows a change of the table, before the log is compacted; so compacted entries after the checkpoint never changed
+ * the table.
  */
 public final class SessionRecovery {
     private static final int READ_BYTES = 1 << 20;
@@ -26,14 +27,14 @@ public final class SessionRecovery {
     }
 
     /**
-     * Restores the session table, and blocks. On failure, closes the state machine and throws {@link
-     * FlotillaException.Unavailable}.
+     * Restores the session table. Blocks. On failure, closes the state machine and throws
+     * {@link io.flotilla.FlotillaException.Unavailable}.
      */
     static void restore(
             ReplicaKey key, ReplicaMachine machine, @Nullable SessionsRecord recorded, long firstIndex, LogDb store) {
         boolean behind = isBehind(machine, recorded);
         if (behind && firstIndex > 1) {
-            throw MachineOpener.refused(
+            throw MachineOpener.closeAndCreateError(
                     key,
                     machine,
                     key + " state machine is at index " + machine.appliedIndex()
@@ -51,7 +52,8 @@ public final class SessionRecovery {
                             store),
                     Math.max(machine.appliedIndex(), checkpoint.index()));
         } catch (LogDbException | IllegalArgumentException e) {
-            throw MachineOpener.refused(key, machine, key + " cannot rebuild its sessions: " + e.getMessage());
+            throw MachineOpener.closeAndCreateError(
+                    key, machine, key + " cannot rebuild its sessions: " + e.getMessage());
         }
     }
 

@@ -8,8 +8,8 @@ import io.flotilla.request.HostCallRequest;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Fails a host call with a long timeout as soon as its host stops answering. A step worker answers the probe,
- * because the apply threads may all be busy. Probes run one after another.
+ * Probes the target host during a call that has a long timeout, and fails the call as soon as that host stops
+ * answering. A step worker answers the probe, because the apply threads may all be busy. Probes run one after another.
  */
 final class SilenceWatch {
     private static final long PAUSE_NS = 500_000_000L;
@@ -24,7 +24,7 @@ final class SilenceWatch {
         this.hostId = hostId;
     }
 
-    /** Returns a future that follows {@code call}, unless the host goes silent first. */
+    /** Returns a future with the result of {@code call}. The future fails early if the host stops answering probes. */
     static CompletableFuture<byte[]> watch(
             Engine engine, RequestIntake requests, String hostId, CompletableFuture<byte[]> call) {
         if (engine.incarnations().isOwn(hostId)) {

@@ -23,16 +23,16 @@ import java.time.Duration;
 public final class SnapshotExport {
     private static final int PART_BYTES = 1 << 20;
 
-    /** Election timeouts for which an export waits for a quorum; enough for two elections. */
+    /** An export waits this many election timeouts for a quorum, which is enough for two elections. */
     private static final int QUORUM_TIMEOUTS = 5;
 
     private SnapshotExport() {}
 
     /** Brings the replica up to date if a quorum is reachable, takes a snapshot and copies it to a file. Blocks. */
     public static SnapshotInfo export(Engine engine, RequestIntake requests, long groupId, Path target) {
-        requests.fullReplica(groupId);
+        requests.requireFullReplica(groupId);
         boolean linearizable = catchUp(engine, requests, groupId);
-        ReplicaHandle handle = requests.member(groupId);
+        ReplicaHandle handle = requests.requireMember(groupId);
         if (handle.isStuck()
                 || (handle.machine().appliedIndex() == 0 && !handle.status().hasFailed())) {
             throw new FlotillaException.SnapshotFailed(
@@ -40,13 +40,13 @@ public final class SnapshotExport {
         }
         Duration timeout = Limits.MAX_TIMEOUT;
         engine.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos())), timeout);
-        return copyNewest(engine.snapshots(), requests.member(groupId), target, linearizable);
+        return copyNewest(engine.snapshots(), requests.requireMember(groupId), target, linearizable);
     }
 
     /** Returns whether the replica has applied all acknowledged writes. Waits for as long as it is catching up. */
     private static boolean catchUp(Engine engine, RequestIntake requests, long groupId) {
         while (true) {
-            ReplicaHandle before = requests.member(groupId);
+            ReplicaHandle before = requests.requireMember(groupId);
             long progress = before.machine().appliedIndex() + before.fetchedBytes();
             Duration timeout =
                     Duration.ofMillis((long) QUORUM_TIMEOUTS * before.config().electionTimeoutMs());
@@ -59,7 +59,7 @@ public final class SnapshotExport {
                 if (Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
-                ReplicaHandle now = requests.member(groupId);
+                ReplicaHandle now = requests.requireMember(groupId);
                 boolean catchingUp =
                         now.machine().isBusy() || now.machine().appliedIndex() + now.fetchedBytes() != progress;
                 if (!catchingUp || now.isStuck() || !now.leader().isKnown()) {

@@ -12,7 +12,9 @@ import java.util.TreeMap;
 public final class StartFailures {
     private static final long FIRST_RETRY_NS = 500_000_000L;
     private static final int MAX_DOUBLINGS = 5;
-    /** A leader repeats its invitation with every heartbeat. After this long without one, it has given up. */
+    /**
+     * An invitation counts as withdrawn if it is not repeated for this long. A leader repeats it with every heartbeat.
+     */
     private static final long WITHDRAWN_NS = 10_000_000_000L;
 
     private static final long RECENT_NS = 2_000_000_000L;
@@ -25,7 +27,7 @@ public final class StartFailures {
     }
 
     private final Clock clock;
-    /** By group, the least recently invited first. */
+    /** The failed joins by group, least recently invited first. */
     private final Map<Long, Join> joins = new LinkedHashMap<>();
     /** By group: why a recorded replica has no state machine. */
     private final SortedMap<Long, String> recorded = new TreeMap<>();
@@ -58,7 +60,7 @@ public final class StartFailures {
         return clock.nanoTime() - lastInvitationNs < RECENT_NS;
     }
 
-    /** Returns whether the reason is new, so that a repeated failure is logged once. */
+    /** Records a failed join. Returns whether the reason is new, so that a repeated failure is logged once. */
     synchronized boolean onJoinFailed(long groupId, String reason) {
         Join join = Objects.requireNonNullElseGet(joins.remove(groupId), Join::new);
         boolean changed = !join.reason.equals(reason);
@@ -84,7 +86,7 @@ public final class StartFailures {
         recorded.remove(groupId);
     }
 
-    /** Returns, by group, why the latest attempt to follow a current invitation failed. */
+    /** Returns, for each group that still invites this host, why the latest attempt to join failed. */
     public synchronized SortedMap<Long, String> joinFailures() {
         forgetWithdrawn();
         SortedMap<Long, String> reasons = new TreeMap<>();

@@ -25,7 +25,7 @@ final class StateCleanup {
         this.engine = engine;
     }
 
-    /** Runs the cleanup on an engine thread. Completes normally even if it fails. */
+    /** Runs the cleanup on an engine thread. Completes normally even if the cleanup fails. */
     CompletableFuture<@Nullable Void> start(ReplicaKey key) {
         CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
         if (resolver == null
@@ -47,7 +47,7 @@ final class StateCleanup {
             resolver.deleteState(key.groupId(), key.replicaId());
             var unused = engine.workers()
                     .saveRecord(key.groupId(), new RecordWrite(RecordKeys.cleanupKey(key.groupId()), null));
-        } catch (Throwable e) { // whatever user code throws
+        } catch (Throwable e) { // user code may throw anything
             LOG.error("{} ReplicaResolver.deleteState failed; it is called again when the host is next opened", key, e);
         }
     }

@@ -51,7 +51,7 @@ public final class StoredHost {
         this.records = new TreeMap<>(store.records());
         store.recovered().forEach(log -> logs.put(log.key(), log));
         if (!records.isEmpty() || !logs.isEmpty()) {
-            identity = identify();
+            identity = establishIdentity();
         }
     }
 
@@ -101,7 +101,7 @@ public final class StoredHost {
         HostIdentity known = identity;
         if (known == null) {
             try {
-                known = identify();
+                known = establishIdentity();
             } catch (LogDbException e) {
                 throw writeFailed(e);
             }
@@ -110,7 +110,7 @@ public final class StoredHost {
         return known;
     }
 
-    private HostIdentity identify() throws LogDbException {
+    private HostIdentity establishIdentity() throws LogDbException {
         RandomSource random = config.random();
         return HostIdentity.establish(
                 store,

@@ -42,16 +42,19 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
         }
     }
 
-    /** Returns why the replica could not start with an on-disk state machine that opens at this index; null if it could. */
-    public @Nullable String mismatch(long openedIndex) {
+    /**
+     * Returns why the replica could not start if its on-disk state machine were at {@code openedIndex}; null if it
+     * could start.
+     */
+    public @Nullable String startProblem(long openedIndex) {
         StoredRecord.SnapshotRecord snapshot = snapshot();
         if (snapshot != null && snapshot.installing()) {
             return null;
         }
         long applied = MachineOpener.appliedIndex(openedIndex, snapshot);
         if (snapshot != null && snapshot.index() >= log.terms().firstIndex() - 1) {
-            // The next start restores a state machine that is behind from this snapshot.
-            return MachineOpener.mismatch(Math.max(applied, snapshot.index()), log.terms());
+            // If the state machine is behind, the next start restores it from this snapshot.
+            return MachineOpener.replayProblem(Math.max(applied, snapshot.index()), log.terms());
         }
         StoredRecord.SessionsRecord sessions =
                 read(RecordKeys.sessionsKey(log.key().groupId()), StoredRecord.SessionsRecord.class);
@@ -59,7 +62,7 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
             return "state machine has applied index " + applied + ", but had synced index " + sessions.commandIndex()
                     + ": state machine data is missing; restore it from a backup";
         }
-        return MachineOpener.mismatch(applied, log.terms());
+        return MachineOpener.replayProblem(applied, log.terms());
     }
 
     public StoredRecord.@Nullable SnapshotRecord snapshot() {

@@ -1,4 +1,4 @@
-/** Internal: the parts of {@link io.flotilla.NodeHost} that admit requests, start replicas and report health. */
+/** Internal: the parts of {@link io.flotilla.NodeHost} that accept requests, start replicas and report health. */
 @NullMarked
 package io.flotilla.host;
 

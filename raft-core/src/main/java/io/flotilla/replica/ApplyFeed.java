@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Blocks come from memory, or from the log store after a restart or an eviction. Owned by the step worker.
  */
 final class ApplyFeed {
-    /** The most entries in one task, which bounds how long it occupies an apply thread. */
+    /** The maximum number of entries in one task, which bounds how long it occupies an apply thread. */
     private static final long MAX_ENTRIES = 16_384;
 
     /** A task takes no further block once it has this many bytes. */
@@ -37,7 +37,7 @@ final class ApplyFeed {
 
     private long applied;
 
-    /** The bytes of the blocks that were applied completely since the replica started. */
+    /** The total size in bytes of the blocks that were fully applied since the replica started. */
     private long appliedBytes;
 
     /** The bytes of the blocks in the running task. */
@@ -69,8 +69,8 @@ final class ApplyFeed {
     }
 
     /**
-     * The bytes of the blocks that are buffered here or in a task that has not started, and that the in-memory log no
-     * longer holds.
+     * The size in bytes of the blocks that have left the in-memory log, but are still buffered here or in a task that
+     * has not started.
      */
     long heldBytes() {
         long bytes = busy && applied + 1 < raft.firstIndexInMemory() && !task().started ? taskBytes : 0;
@@ -120,7 +120,7 @@ final class ApplyFeed {
     }
 
     /** Submits the next task, unless one is in flight or there is no work. Returns whether it did. */
-    boolean feed(long wanted) {
+    boolean submitNextTask(long wanted) {
         long applyTo = paused ? applied : wanted;
         if (leaderEvents != null) {
             if (!busy && !paused && submit(leaderEvents.take(applied))) {
@@ -137,7 +137,7 @@ final class ApplyFeed {
         if (syncs) {
             syncWanted = false;
             task.syncOnly = true;
-        } else if (applyTo <= applied || !fill(Math.min(applyTo, applied + MAX_ENTRIES))) {
+        } else if (applyTo <= applied || !fillTask(Math.min(applyTo, applied + MAX_ENTRIES))) {
             if (lookups.isEmpty()) {
                 return false;
             }
@@ -153,14 +153,17 @@ final class ApplyFeed {
         return true;
     }
 
-    /** The replica's role or term has changed. */
+    /** Called when the replica's role or term has changed. */
     void onLeadership() {
         if (leaderEvents != null) {
             leaderEvents.onLeadership();
         }
     }
 
-    /** Reports the end of a disabled replica's leadership. If a task is running, call this again when it has ended. */
+    /**
+     * Reports the end of a disabled replica's leadership. If a task is running, call this again when the task has
+     * ended.
+     */
     void stopLeading() {
         if (leaderEvents != null && !busy) {
             submit(leaderEvents.takeStop());
@@ -200,7 +203,7 @@ final class ApplyFeed {
         }
     }
 
-    private boolean fill(long last) {
+    private boolean fillTask(long last) {
         ApplyTask task = task();
         long low = applied + 1;
         long high = last + 1;
@@ -221,14 +224,17 @@ final class ApplyFeed {
         replica.requests().proposals().take(low, high, task.batches);
         for (int i = 0; i < task.batches.size(); i++) {
             services.metrics()
-                    .since(
+                    .recordSince(
                             HostMetrics.Sample.REPLICATION_NS,
                             task.batches.get(i).measuredNs());
         }
         return true;
     }
 
-    /** Removes the blocks from index {@code high} on or beyond {@link #MAX_TASK_BYTES}, and returns the last index of the others. */
+    /**
+     * Trims {@code blocks} to those that start before {@code high}, stopping once {@link #MAX_TASK_BYTES} is reached.
+     * Returns the last index of the remaining blocks.
+     */
     private long limitBlocks(List<EntryBlock> blocks, long high) {
         int count = 0;
         while (count < blocks.size()
@@ -242,7 +248,7 @@ final class ApplyFeed {
         return blocks.get(count - 1).lastIndex();
     }
 
-    /** The task has succeeded. Returns whether it applied any entries. */
+    /** Called when the task has succeeded. Returns whether it applied any entries. */
     boolean onDone(ApplyTask done) {
         boolean applies = !done.syncOnly && done.low < done.high;
         if (applies) {
@@ -253,7 +259,7 @@ final class ApplyFeed {
             }
         } else if (done.syncOnly) {
             if (done.checkpoint != null && replica.failure() == null) {
-                // Written before any compaction that this sync allows.
+                // Write the session checkpoint before any compaction that this sync allows.
                 services.recordSessions(replica.handle(), done.checkpoint);
             }
             synced = Math.max(synced, done.syncedIndex);
@@ -263,7 +269,7 @@ final class ApplyFeed {
         return applies;
     }
 
-    /** The task has failed. No further entries are applied. */
+    /** Called when the task has failed. No further entries are applied. */
     void onFailed(ApplyTask failed) {
         failed.clear();
         busy = false;
@@ -298,7 +304,7 @@ final class ApplyFeed {
         return all;
     }
 
-    /** The log reader has read blocks from {@code low}. The list is empty if the log does not have them. */
+    /** Called when the log reader has read blocks from {@code low}. The list is empty if the log does not have them. */
     void onRange(long low, List<EntryBlock> blocks) {
         reading = false;
         if (low != applied + 1 || replica.failure() != null) {

@@ -38,7 +38,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
     boolean syncOnly;
     /** The index that the sync made durable; 0 for none. */
     long syncedIndex;
-    /** The session table at that sync; null if it is unchanged. */
+    /** The checkpoint of the session table taken at the sync; null if the table is unchanged. */
     StoredRecord.@Nullable SessionsRecord checkpoint;
 
     private @Nullable String syncProblem;
@@ -49,7 +49,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     private int batchAt;
     private int awaitedAt;
-    /** Completions for the callers' executor. */
+    /** Actions that complete callers' futures, to be run on the completion executor. */
     private List<Runnable> completed = List.of();
 
     ApplyTask(Replica replica, ReplicaMachine machine, Completions completions, Measurements metrics) {
@@ -86,13 +86,13 @@ public final class ApplyTask implements ReplicaMachine.Results {
             } else if (low < high) {
                 long startNs = metrics.now();
                 machine.apply(blocks, low, high, batches.isEmpty() ? null : this);
-                metrics.since(HostMetrics.Sample.APPLY_NS, startNs);
+                metrics.recordSince(HostMetrics.Sample.APPLY_NS, startNs);
                 metrics.record(HostMetrics.Sample.APPLY_ENTRIES, high - low);
             }
         } catch (Throwable e) { // an exception in user code fails the replica, not the thread
             failure = e;
         }
-        deliver();
+        deliverCompletions();
         if (failure == null) {
             for (int i = 0; i < lookups.size(); i++) {
                 lookups.get(i).run();
@@ -110,7 +110,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         }
     }
 
-    /** Why the sync failed for lack of space; null if it did not. */
+    /** The error message if the sync failed for lack of disk space; otherwise null. */
     public @Nullable String syncProblem() {
         return syncProblem;
     }
@@ -168,7 +168,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         completed.add(completing);
     }
 
-    private void deliver() {
+    private void deliverCompletions() {
         if (!completed.isEmpty()) {
             List<Runnable> all = completed;
             completed = List.of();
@@ -179,7 +179,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         }
     }
 
-    /** Fails the requests of a task that will not run or is no longer awaited. Any thread. */
+    /** Fails the requests of a task that will not run or is no longer awaited. Thread safe. */
     public void abandon(FlotillaException cause) {
         for (ProposalBatch batch : batches) {
             for (int i = 0; i < batch.count(); i++) {

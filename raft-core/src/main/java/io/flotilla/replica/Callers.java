@@ -3,8 +3,8 @@ package io.flotilla.replica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of the callers that wait at one replica, for the step worker's timers. Deadlines are on the engine's clock, and
- * {@code Long.MAX_VALUE} means never.
+ * A view of the callers that wait at one replica, for the step worker's timers. Deadlines are on the engine's clock,
+ * and {@code Long.MAX_VALUE} means never.
  */
 public final class Callers {
     private final @Nullable PendingRequests requests;
@@ -24,7 +24,7 @@ public final class Callers {
         return requests != null && requests.isOnSchedule(nowNs, protocolNowNs) && !snapshots.hasCallers();
     }
 
-    /** The reads that count against the replica's limit. */
+    /** The number of reads that count against the replica's limit. */
     public int waitingReads() {
         return requests == null ? 0 : requests.waitingReads();
     }

@@ -19,7 +19,7 @@ public final class Completions {
         return executor != null;
     }
 
-    /** Submits {@code completing} to the executor; false if there is none, or it throws. */
+    /** Submits {@code completing} to the executor; false if there is no executor, or the executor throws. */
     public boolean trySubmit(Runnable completing) {
         if (executor == null) {
             return false;

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class FeatureChange {
     private FeatureChange() {}
 
-    /** Takes the next step, and returns whether the caller has been answered. Call only after a commit barrier. */
+    /**
+     * Takes the next step, and returns whether the caller has been answered. Call only after a {@link CommitBarrier} is
+     * reached.
+     */
     static boolean advance(FeatureRequest request, RaftNode raft, ReplicaServices services, long nowNs) {
         long feature = request.use().feature();
         Membership membership = raft.committedMembership().membership();
@@ -37,17 +40,19 @@ final class FeatureChange {
                             Outcome.UNKNOWN, "the leader of group " + request.groupId() + " changed; try again"));
             return true;
         }
-        FlotillaException refusal = unsupported(request.groupId(), membership, feature, services);
+        FlotillaException refusal = unsupportedError(request.groupId(), membership, feature, services);
         if (refusal != null) {
             services.fail(request, refusal);
             return true;
         }
-        raft.step(new LocalInput.SetFeatures(new GroupFeatures(common(membership, services), leaseMs, destroy)), nowNs);
+        raft.step(
+                new LocalInput.SetFeatures(new GroupFeatures(commonFeatures(membership, services), leaseMs, destroy)),
+                nowNs);
         return false;
     }
 
     /** Returns the error that names a member without {@code feature}; null if all support it. */
-    static @Nullable FlotillaException unsupported(
+    static @Nullable FlotillaException unsupportedError(
             long groupId, Membership membership, long feature, ReplicaServices services) {
         for (String host : invitedHosts(membership)) {
             if (!membership.features().supports(feature) && (services.featuresOf(host) & feature) == 0) {
@@ -58,8 +63,11 @@ final class FeatureChange {
         return null;
     }
 
-    /** The feature bits that every member supports. Group time is omitted until it is used, so that hosts of release 0.3 can still join. */
-    static long common(Membership membership, ReplicaServices services) {
+    /**
+     * The feature bits that every member supports. Group time is omitted until it is used, so that hosts of release 0.3
+     * can still join.
+     */
+    static long commonFeatures(Membership membership, ReplicaServices services) {
         return membership.features().supported()
                 | invitedHosts(membership).stream()
                         .mapToLong(services::featuresOf)

@@ -16,29 +16,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group time of a replica whose state machine is a {@link TimedStateMachine}. On the leader, it puts timestamps into
- * entries and decides when a timer entry is due. Owned by the step worker.
+ * The group time of a replica whose state machine is a {@link TimedStateMachine}. On the leader, it puts timestamps
+ * into entries and decides when a timer entry is due. Owned by the step worker.
  *
- * <p>A leader starts its clock once it has applied its whole log, and appends no command until then. For the rest of its
- * term, the time is that of the last command applied before the start, plus the monotonic time since this replica applied it.
+ * <p>A leader starts its clock once it has applied that commands whole log, and appends no command until then. For the
+ * rest of its term, the group time is the timestamp of the last command applied before the clock started, plus the
+ * monotonic time since this replica applied it.
  *
- * <p>Safety. Time never goes back, because each term starts at the time of the last earlier command. It never runs fast,
- * because a command is applied after it got its timestamp: the leader counts only time that has passed since then. By
- * induction over the terms, two timestamps differ by at most the real time between them, apart from the rate error of the
- * clocks and 1 ms of rounding. A restored replica counts from its start, which is later still. A command without a
- * timestamp has the time of its predecessor, and the same argument holds.
+ * <p>Safety. Time never goes back, because each term starts at the time of the last earlier command. It never runs
+ * fast, because a command is applied after it got its timestamp: the leader counts only time that has passed since
+ * then. By induction over the terms, two timestamps differ by at most the real time between them, apart from the rate
+ * error of the clocks and 1 ms of rounding. A restored replica counts from its start, which is later still. A command
+ * without a timestamp has the time of its predecessor, and the same argument holds.
  */
 public final class GroupClock {
     private static final long NS_PER_MS = 1_000_000;
 
-    /** The shortest interval between timer entries that only record the time, which limits what a restart loses. */
+    /**
+     * The minimum interval between checkpoints: timer entries that only record the group time. Checkpoints limit how
+     * much time a restart loses.
+     */
     private static final long CHECKPOINT_MS = 60_000;
-    /** The longest such interval. It also keeps distant deadlines from overflowing. */
+    /** The maximum interval between checkpoints. It also keeps distant deadlines from overflowing. */
     private static final long MAX_CHECKPOINT_MS = 30L * 24 * 3_600_000;
     /** A leadership transfer first records the time if the last timestamp is older than this. */
     private static final long TRANSFER_CHECKPOINT_MS = 1_000;
 
-    /** After this many timer entries in a row have not advanced a due deadline, further ones are paced. */
+    /**
+     * After this many timer entries in a row have not advanced a due deadline, further timer entries are rate-limited.
+     */
     private static final int MAX_REPEATS = 1_000;
     /** The pause between paced timer entries, and before a failed proposal of a timer entry is repeated. */
     private static final long RETRY_MS = 100;
@@ -47,7 +53,7 @@ public final class GroupClock {
     private static final long FEATURE_CHECK_NS = 500 * NS_PER_MS;
     private static final byte[] NO_PAYLOAD = {};
 
-    /** The time at which the worker's timer queue has this clock; {@code Long.MAX_VALUE} if it is not queued. */
+    /** This clock's due time in the worker's timer queue; {@code Long.MAX_VALUE} if it is not queued. */
     public long queuedForNs = Long.MAX_VALUE;
 
     private final Replica replica;
@@ -55,7 +61,8 @@ public final class GroupClock {
     private final TimerState state;
     private final ReplicaServices services;
 
-    // The state machine's time, deadline and last command after its last task, and when that command was applied.
+    // These fields hold the state machine's time, deadline and last command as of the last apply task, and the time
+    // when that command was applied.
     private long lastTimeMs;
     private long deadlineMs = TimedStateMachine.NO_DEADLINE;
     private long commandIndex;
@@ -73,12 +80,12 @@ public final class GroupClock {
     private long timerMs;
     /** The last proposal of a timer entry, until it is appended; null if there is none. */
     private @Nullable FencedProposal proposed;
-    /** When that proposal is checked again. */
+    /** When {@link #proposed} is checked again. */
     private long retryNs;
     /** The number of timer entries in a row that have not advanced a due deadline. */
     private int repeats;
 
-    /** Why the group cannot use time yet; null if it can, or has not tried. */
+    /** Why the group cannot use group time yet; null if it can, or has not tried. */
     private @Nullable String unsupported;
 
     private long featureCheckNs;
@@ -106,7 +113,7 @@ public final class GroupClock {
         return term != raft.term() && isEnabled();
     }
 
-    /** Whether this leader has a deadline but no running clock, so that it must stay awake to start it. */
+    /** Whether this leader has a deadline but no running clock, so that it must stay awake to start the clock. */
     boolean isBlocked() {
         return hasDeadline() && term != raft.term() && leads();
     }
@@ -142,17 +149,17 @@ public final class GroupClock {
         }
     }
 
-    /** Records in the membership that the group uses time, if all members support it. */
+    /** Records in the membership that the group uses group time, if all members support it. */
     private void tryEnable(long protocolNowNs) {
         if (unsupported != null && protocolNowNs - featureCheckNs < FEATURE_CHECK_NS) {
             return;
         }
         featureCheckNs = protocolNowNs;
         Membership membership = raft.membership();
-        FlotillaException refusal = FeatureChange.unsupported(groupId(), membership, GroupFeatures.TIME, services);
+        FlotillaException refusal = FeatureChange.unsupportedError(groupId(), membership, GroupFeatures.TIME, services);
         unsupported = refusal == null ? null : refusal.getMessage();
         if (refusal == null && raft.canPropose()) {
-            long bits = FeatureChange.common(membership, services) | GroupFeatures.TIME;
+            long bits = FeatureChange.commonFeatures(membership, services) | GroupFeatures.TIME;
             raft.step(
                     new LocalInput.SetFeatures(
                             new GroupFeatures(bits, membership.features().leaseMs(), false)),
@@ -160,7 +167,7 @@ public final class GroupClock {
         }
     }
 
-    /** An apply task has applied entries. */
+    /** Called when an apply task has applied entries. */
     void onApplied() {
         long lastCommand = replica.handle().machine().commandIndex();
         if (lastCommand != commandIndex) {
@@ -195,7 +202,10 @@ public final class GroupClock {
         return block;
     }
 
-    /** Appends a timer entry before a transfer, because a successor that has restarted would lose the time since the last timestamp. */
+    /**
+     * Appends a timer entry before a transfer, because a successor that has restarted would lose the time since the
+     * last timestamp.
+     */
     void recordTime(long protocolNowNs) {
         if (needsTimer() && proposed == null && raft.canPropose() && nowMs() - lastTimeMs > TRANSFER_CHECKPOINT_MS) {
             raft.step(new LocalInput.Propose(nextBlock(EntryKind.TIMER, List.of(NO_PAYLOAD))), protocolNowNs);
@@ -222,7 +232,10 @@ public final class GroupClock {
         return proposed == null ? dueNs : Math.max(dueNs, retryNs);
     }
 
-    /** Returns the proposal of a timer entry, which the caller submits; null if none is due, or the last one is still queued. */
+    /**
+     * Returns the proposal of a timer entry, which the caller submits; null if none is due, or the previous proposal is
+     * still queued.
+     */
     public @Nullable FencedProposal pollTimer(long nowNs) {
         if (nextDueNs() > nowNs) {
             return null;

@@ -7,7 +7,7 @@ public interface GroupWork extends Runnable {
     ReplicaHandle handle();
 
     /**
-     * A value that rises while a long task makes progress. A long task without progress counts as stuck. Any thread.
+     * A value that rises while a long task makes progress. A long task without progress counts as stuck. Thread safe.
      */
     default long progress() {
         return 0;

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Reads that know their index and wait only until it is applied. Owned by the step worker. */
+/** Reads with a known read index, which wait until that index is applied. Owned by the step worker. */
 final class IndexedReads {
     private final TreeMap<Long, List<ReadRequest>> byIndex = new TreeMap<>();
     private int count;

@@ -6,8 +6,9 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides where in the apply order a {@link io.flotilla.statemachine.LeaderAware} state machine is told of its
- * leaderships. A start follows the first entry of the leader's term; a stop is due at once. Owned by the step worker.
+ * Decides where in the apply order a {@link io.flotilla.statemachine.LeaderAware} state machine gets its callbacks.
+ * {@code onLeaderStart} follows the first entry of the leader's term; {@code onLeaderStop} is due at once. Owned by the
+ * step worker.
  */
 final class LeaderEvents {
     /** A call of {@code onLeaderStart} or {@code onLeaderStop}. */
@@ -21,11 +22,11 @@ final class LeaderEvents {
     private record WonTerm(long term, long firstIndex) {}
 
     private final RaftNode raft;
-    /** The terms that this replica has won and whose start is not reported yet, in log order. */
+    /** The terms that this replica has won and not yet passed to {@code onLeaderStart}, in log order. */
     private final ArrayDeque<WonTerm> unreported = new ArrayDeque<>(1);
 
     private long lastWonTerm;
-    /** The term whose start was reported and whose stop was not; 0 for none. */
+    /** The term that was passed to {@code onLeaderStart} but not yet to {@code onLeaderStop}; 0 for none. */
     private long startedTerm;
 
     LeaderEvents(RaftNode raft) {
@@ -52,7 +53,7 @@ final class LeaderEvents {
         return raft.termAt(won.firstIndex) != won.term;
     }
 
-    /** The last index that may be applied before the next start is reported. */
+    /** The last index that may be applied before the next {@code onLeaderStart}. */
     long applyLimit() {
         return unreported.isEmpty() ? Long.MAX_VALUE : unreported.getFirst().firstIndex;
     }
@@ -71,7 +72,10 @@ final class LeaderEvents {
         return startedTerm == 0 ? null : new Event(startedTerm, true);
     }
 
-    /** Ends the leadership that was reported as started; null if there is none. */
+    /**
+     * Ends the leadership that was reported as started, and returns its stop event; null if there is no such
+     * leadership.
+     */
     @Nullable
     Event takeStop() {
         Event stop = startedTerm == 0 ? null : new Event(startedTerm, false);

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * Maps the replica ids of one group to hosts. It is consulted for every message, so it scans small arrays. Immutable.
  */
 final class MemberHosts {
-    /** The most non-members that are remembered. They are replicas that joined while this one was down. */
+    /** The maximum number of non-members to remember. Non-members are replicas that joined while this one was down. */
     private static final int MAX_NON_MEMBERS = 16;
 
     private static final SharedValues<List<Membership>, MemberHosts> SHARED = new SharedValues<>(MemberHosts::create);
@@ -65,7 +65,7 @@ final class MemberHosts {
     }
 
     /** Returns a copy with one more non-member. */
-    MemberHosts with(long replicaId, String hostId) {
+    MemberHosts withNonMember(long replicaId, String hostId) {
         int count = ids.length - members == MAX_NON_MEMBERS ? members : ids.length;
         long[] moreIds = Arrays.copyOf(ids, count + 1);
         String[] moreHosts = Arrays.copyOf(hosts, count + 1);
@@ -75,7 +75,7 @@ final class MemberHosts {
     }
 
     /** Returns a copy in which a non-member is on another host; this object if nothing changes. */
-    MemberHosts moved(long replicaId, String hostId) {
+    MemberHosts withNonMemberMoved(long replicaId, String hostId) {
         for (int i = members; i < ids.length; i++) {
             if (ids[i] == replicaId && !hosts[i].equals(hostId)) {
                 String[] others = hosts.clone();
@@ -91,7 +91,7 @@ final class MemberHosts {
         MemberHosts all = this;
         for (int i = before.members; i < before.ids.length; i++) {
             if (all.hostOf(before.ids[i]).isEmpty()) {
-                all = all.with(before.ids[i], before.hosts[i]);
+                all = all.withNonMember(before.ids[i], before.hosts[i]);
             }
         }
         return all;

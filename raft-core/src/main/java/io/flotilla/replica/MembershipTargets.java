@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class MembershipTargets {
     private MembershipTargets() {}
 
-    /** Returns why no group can have this target, or null. */
+    /** Returns why this target membership is invalid for any group; null if it is valid. */
     public static @Nullable String problem(Map<String, MemberSpec> target) {
         if (target.size() > Limits.MAX_MEMBERS) {
             return "a group can have at most " + Limits.MAX_MEMBERS + " members, not " + target.size();
@@ -35,7 +35,7 @@ public final class MembershipTargets {
         return null;
     }
 
-    /** Returns why no member can have this host id or address, or null. The address may be empty. */
+    /** Returns why this host id or address is invalid, or null if both are valid. The address may be empty. */
     public static @Nullable String hostProblem(String hostId, String address) {
         String problem = HostIds.problem(hostId);
         if (problem != null || address.isEmpty()) {
@@ -47,7 +47,8 @@ public final class MembershipTargets {
 
     /** Returns why {@code current} cannot be changed to {@code target}, or null. */
     public static @Nullable String problem(Membership current, Map<String, MemberSpec> target, KnownStores stores) {
-        // Older releases accepted invalid ids. Such members must not block changes, including each other's removal.
+        // Older releases accepted invalid ids. Members with such ids must not block changes, including each other's
+        // removal.
         Map<String, MemberSpec> checked = new TreeMap<>(target);
         checked.keySet().removeIf(host -> HostIds.problem(host) != null && current.hasHost(host));
         String problem = problem(checked);

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One membership change, carried out as a compare-and-set loop. The edit is applied to the committed membership and
- * sent with that membership's index. The leader ignores it if its own index differs, so neither a stale view nor a
- * delayed message can undo another change. The result is read from the local log. Owned by the step worker.
+ * sent with that membership's index. The leader ignores the request if its own membership index differs, so neither a
+ * stale view nor a delayed message can undo another change. The result is read from the local log. Owned by the step
+ * worker.
  */
 final class PendingChange {
     private static final long RETRY_NS = 200_000_000L;
@@ -39,7 +40,7 @@ final class PendingChange {
     private long sentForIndex = -1;
 
     private long sentNs;
-    /** Whether the target of a committed membership contains this edit. */
+    /** Whether the target roles in a committed membership include this edit. */
     private boolean accepted;
 
     PendingChange(ReconfigureRequest request, Replica replica, ReplicaServices services) {
@@ -59,7 +60,10 @@ final class PendingChange {
         return accepted || sentForIndex >= 0;
     }
 
-    /** Takes the next step, and returns whether the caller has been answered. Call only after a commit barrier. */
+    /**
+     * Takes the next step, and returns whether the caller has been answered. Call only after a {@link CommitBarrier} is
+     * reached.
+     */
     boolean advance(long nowNs) {
         MembershipEntry committed = raft.committedMembership();
         Membership current = committed.membership();
@@ -135,14 +139,16 @@ final class PendingChange {
                 && target.values().stream().anyMatch(spec -> spec.role() == MemberRole.WITNESS)) {
             // The entry that adds the first witness also records the feature.
             FlotillaException refusal = leads
-                    ? FeatureChange.unsupported(request.groupId(), base, GroupFeatures.WITNESSES, services)
+                    ? FeatureChange.unsupportedError(request.groupId(), base, GroupFeatures.WITNESSES, services)
                     : new FlotillaException.LeadershipLost(
                             Outcome.UNKNOWN, replica.key() + " lost its leadership; try again");
             if (refusal != null) {
                 return fail(refusal);
             }
             base = base.withFeatures(new GroupFeatures(
-                    FeatureChange.common(base, services), base.features().leaseMs(), false));
+                    FeatureChange.commonFeatures(base, services),
+                    base.features().leaseMs(),
+                    false));
         }
         FlotillaException refusal = refusal(base, target);
         if (refusal != null) {
@@ -177,7 +183,10 @@ final class PendingChange {
         return problem == null ? null : MembershipTargets.invalid(request.groupId(), problem);
     }
 
-    /** The local replica was removed and sees no further entries. Returns whether that completed this change. */
+    /**
+     * Called when the local replica was removed, and so gets no further entries. Returns whether the removal completed
+     * this change.
+     */
     boolean onRemoved() {
         Membership last = raft.finishedMembership();
         Member self = last.members().get(replica.key().replicaId());
@@ -193,8 +202,8 @@ final class PendingChange {
                 && answer(last);
     }
 
-    /** The error at the deadline. It names the hosts for which the group is waiting. */
-    FlotillaException timeout() {
+    /** The error to report when the deadline passes. It names the hosts for which the group is waiting. */
+    FlotillaException timeoutError() {
         return new FlotillaException.DeadlineExceeded(
                 hasStarted() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
                 replica.key() + " the membership change timed out: " + waitingFor(raft.membership()));

@@ -44,8 +44,8 @@ final class PendingChanges {
     }
 
     /**
-     * Adds a {@link MembershipRequest}, a {@link FeatureRequest} or a {@link ReconfigureRequest}; or a session's {@link
-     * Proposal} that was not appended because the group seems to have no sessions.
+     * Adds a {@link MembershipRequest}, a {@link FeatureRequest} or a {@link ReconfigureRequest}. Also accepts a
+     * session's {@link Proposal} that was not appended because the group seems to have no sessions.
      */
     void add(Request request) {
         if (calls.size() >= MAX_CALLS) {
@@ -94,9 +94,9 @@ final class PendingChanges {
     }
 
     /**
-     * The error for a withheld session proposal, after its barrier. By then the log shows whether the group has
-     * sessions, because a session is opened before its commands are proposed. If it has, {@code NoLeader} makes the
-     * proposal retry.
+     * The error for a withheld session proposal, once its {@link CommitBarrier} is reached. By then the log shows
+     * whether the group has sessions, because a session is opened before its commands are proposed. If the group has
+     * sessions, {@code NoLeader} makes the proposal retry.
      */
     private FlotillaException sessionRefusal() {
         long groupId = replica.key().groupId();
@@ -120,7 +120,7 @@ final class PendingChanges {
             services.fail(
                     call.request,
                     call.change != null
-                            ? call.change.timeout()
+                            ? call.change.timeoutError()
                             : new FlotillaException.DeadlineExceeded(
                                     call.request instanceof FeatureRequest ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
                                     replica.key() + " no quorum confirmed the membership before the deadline"));

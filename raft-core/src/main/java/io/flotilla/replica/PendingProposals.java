@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingProposals {
     /**
-     * A waiting proposal is shed unless this multiple of the commit latency is left before its deadline: once each for
-     * earlier blocks, its own block, and the response.
+     * A waiting proposal is rejected if its remaining time is less than this factor times the commit latency. The
+     * factor allows one latency each for earlier blocks, the proposal's own block, and the response.
      */
     private static final int SHEDDING_LATENCY_FACTOR = 3;
 
@@ -36,9 +36,12 @@ final class PendingProposals {
         return waiting.isEmpty() && appended.isEmpty();
     }
 
-    /** Whether the only proposals are one appended batch that is not late. Refreshes the latency estimate. */
+    /**
+     * Whether all proposals are in a single appended batch and none has passed its deadline. Refreshes the latency
+     * estimate.
+     */
     boolean isOnSchedule(long nowNs, long protocolNowNs) {
-        doneAtNs = nowNs + expectedNs(protocolNowNs);
+        doneAtNs = nowNs + expectedLatencyNs(protocolNowNs);
         return waiting.isEmpty() && appended.size() == 1 && !appended.getFirst().hasLate(nowNs);
     }
 
@@ -61,8 +64,8 @@ final class PendingProposals {
     }
 
     /**
-     * Whether the next proposal can finish before its deadline. With nothing in flight there is no estimate, so it is
-     * tried.
+     * Whether the next proposal can finish before its deadline. With nothing in flight there is no estimate, so the
+     * result is true.
      */
     boolean isWorthAppending() {
         Proposal first = waiting.peekFirst();
@@ -119,12 +122,12 @@ final class PendingProposals {
     }
 
     /**
-     * Collects the proposals whose deadline has passed. Appended ones stay in their batches. Waiting ones are removed,
-     * and so are those that would miss their deadline: under overload, a leader would otherwise append only proposals
-     * that time out.
+     * Collects the proposals whose deadline has passed. Appended proposals stay in their batches. Waiting proposals are
+     * removed, and so are those that would miss their deadline: under overload, a leader would otherwise append only
+     * proposals that time out.
      */
     void expire(long nowNs, long protocolNowNs, List<Proposal> neverAppended, List<Proposal> appendedLate) {
-        long expectedNs = expectedNs(protocolNowNs);
+        long expectedNs = expectedLatencyNs(protocolNowNs);
         doneAtNs = nowNs + expectedNs;
         long hopelessUntilNs = nowNs + SHEDDING_LATENCY_FACTOR * expectedNs;
         if (!waiting.isEmpty()) {
@@ -142,10 +145,10 @@ final class PendingProposals {
     }
 
     /**
-     * The expected commit latency: that of the last batch, but at most the age of the oldest one in flight, so that a
-     * past stall does not count.
+     * The expected commit latency. It is the last batch's latency, capped at the age of the oldest batch in flight so
+     * that a past stall does not count.
      */
-    private long expectedNs(long protocolNowNs) {
+    private long expectedLatencyNs(long protocolNowNs) {
         return Math.min(lastLatencyNs, oldestAgeNs(protocolNowNs));
     }
 }

@@ -12,12 +12,12 @@ import java.util.List;
  * waits for its read index, and then until that index is applied. Owned by the step worker.
  *
  * <p>A ReadIndex request may be lost, so it is repeated with a new id. Ids rise, and the response to any id that was
- * issued after a batch arrived is valid for it.
+ * issued after a batch arrived is valid for that batch.
  */
 final class PendingReads {
     private static final class Batch {
         final List<ReadRequest> reads;
-        /** The ids of its first and its latest ReadIndex request. */
+        /** The ids of the batch's first and latest ReadIndex request. */
         final long firstId;
 
         long lastId;
@@ -38,7 +38,7 @@ final class PendingReads {
     private long lastReadId;
     private int count;
 
-    /** @param firstReadId ids start above this; it must differ from those of earlier runs of the replica */
+    /** @param firstReadId ids start above this value, which must differ from the ids of earlier runs of the replica */
     PendingReads(long firstReadId) {
         lastReadId = firstReadId;
     }
@@ -66,7 +66,7 @@ final class PendingReads {
     }
 
     /** Forms a batch of the new reads, and returns its read id. */
-    long issue(long nowNs) {
+    long issueBatch(long nowNs) {
         Batch batch = new Batch(++lastReadId, unissued, nowNs);
         unissued = new ArrayList<>(Math.min(unissued.size(), 64));
         issued.addLast(batch);
@@ -78,7 +78,7 @@ final class PendingReads {
         return ++lastReadId;
     }
 
-    /** The protocol has confirmed the read index for {@code readId}. */
+    /** Called when the protocol has confirmed the read index for {@code readId}. */
     void onIndex(long readId, long index) {
         for (Batch batch : issued) {
             if (batch.firstId <= readId && batch.index < 0) {
@@ -87,7 +87,7 @@ final class PendingReads {
         }
     }
 
-    /** Removes the reads whose latest request had {@code readId}, which the protocol has dropped. */
+    /** Removes the reads whose latest ReadIndex request, {@code readId}, was dropped by the protocol. */
     List<ReadRequest> drop(long readId) {
         List<ReadRequest> dropped = new ArrayList<>(0);
         for (Iterator<Batch> all = issued.iterator(); all.hasNext(); ) {

@@ -32,7 +32,7 @@ final class PendingRequests {
     /** The polling interval for requests that need periodic checks before their deadline. */
     static final long POLL_NS = 20_000_000L;
 
-    /** The most reads that may wait at one replica. */
+    /** The maximum number of reads that may wait at one replica. */
     private static final int MAX_WAITING_READS = 65_536;
 
     private static final int MAX_AWAITING_READY = 1024;
@@ -47,9 +47,11 @@ final class PendingRequests {
     private final PendingProposals proposals;
     private final PendingReads reads;
     private final IndexedReads indexedReads = new IndexedReads();
-    /** Some waiting proposal may belong to a session. */
+    /** Whether some waiting proposal may belong to a session. */
     private boolean mayHaveSessionEntries;
-    /** The term that all waiting {@link FencedProposal}s expect; 0 if there are none, and -1 if their terms may differ. */
+    /**
+     * The term that all waiting {@link FencedProposal}s expect; 0 if there are none, and -1 if their terms may differ.
+     */
     private long fencedTerm;
     /** Lookups that run, or wait for a thread. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
@@ -87,7 +89,7 @@ final class PendingRequests {
         return proposals.isOnSchedule(nowNs, protocolNowNs) && hasOnlyProposals();
     }
 
-    /** Whether a proposal or a ReadIndex request is on its way through the group. */
+    /** Whether a proposal or a ReadIndex request is in flight. */
     boolean isInProgress() {
         return !proposals.isEmpty() || !reads.isEmpty() || feed.hasCallers();
     }
@@ -98,7 +100,8 @@ final class PendingRequests {
             return nowNs + POLL_NS;
         }
         if (!proposals.waiting().isEmpty()) {
-            // Load shedding needs a recent latency estimate, but a group that is stuck gains nothing from it.
+            // Poll to keep the latency estimate for load shedding fresh. Poll less often if the group is stuck, since a
+            // fresh estimate does not help then.
             return nowNs + Math.max(POLL_NS, proposals.oldestAgeNs(protocolNowNs) / 4);
         }
         return reads.isEmpty() && lookups.isEmpty() ? Long.MAX_VALUE : nowNs + READ_RETRY_NS;
@@ -107,7 +110,8 @@ final class PendingRequests {
     /** When {@link #checkDeadlines}, which has just run, must run again; {@code Long.MAX_VALUE} for never. */
     long nextCheckNs(long nowNs, long protocolNowNs) {
         if (feed.hasCallers() || !lookups.isEmpty()) {
-            return nowNs + POLL_NS; // requests that are in user code are polled
+            // Poll the deadlines of requests that user code is still handling.
+            return nowNs + POLL_NS;
         }
         long next = Math.min(nextPollNs(nowNs, protocolNowNs), proposals.nextDeadlineNs(nowNs));
         next = Math.min(next, Math.min(reads.nextDeadlineNs(), indexedReads.nextDeadlineNs()));
@@ -124,7 +128,7 @@ final class PendingRequests {
                 && changes.isEmpty();
     }
 
-    /** The reads that count against {@link #MAX_WAITING_READS}. */
+    /** The number of reads that count against {@link #MAX_WAITING_READS}. */
     int waitingReads() {
         return reads.count() + indexedReads.count();
     }
@@ -141,10 +145,10 @@ final class PendingRequests {
     // ---- arrival ----------------------------------------------------------------------------------------------------
 
     void add(Proposal proposal) {
-        // Move the permit to this replica's limit, to which its batch will be released. An earlier replica may have
-        // admitted the proposal.
+        // Move the memory permit to this replica's limit, because the proposal's batch will release it there. The
+        // permit may have come from an earlier replica.
         if (!proposal.acquirePermit(handle.limit())) {
-            services.fail(proposal, handle.busy());
+            services.fail(proposal, handle.busyError());
             return;
         }
         proposals.waiting().addLast(proposal);
@@ -226,7 +230,7 @@ final class PendingRequests {
         boolean any = reads.hasUnissued() || !proposals.waiting().isEmpty();
         if (reads.hasUnissued()) {
             int callers = reads.unissuedCount();
-            raft.step(new LocalInput.Read(reads.issue(nowNs), callers), nowNs);
+            raft.step(new LocalInput.Read(reads.issueBatch(nowNs), callers), nowNs);
         }
         if (!proposals.waiting().isEmpty()) {
             appendOrForwardProposals(nowNs);
@@ -264,7 +268,7 @@ final class PendingRequests {
         return raft.role() == RoleKind.LEADER && raft.term() == term;
     }
 
-    /** Fails the waiting proposals that expect a leadership that this replica does not hold. */
+    /** Fails the waiting {@link FencedProposal}s, unless this replica leads the term that they expect. */
     private void failFencedProposals() {
         List<FencedProposal> refused = new ArrayList<>(0);
         proposals
@@ -280,8 +284,8 @@ final class PendingRequests {
     }
 
     /**
-     * Keeps session entries out of the log of a group without sessions. They wait for a commit barrier instead of
-     * failing, because a deposed leader may have missed the entry that enabled sessions.
+     * Keeps session entries out of the log of a group without sessions. Their proposals wait for a commit barrier
+     * instead of failing, because a deposed leader may have missed the entry that enabled sessions.
      */
     private void withholdSessionEntries() {
         List<Proposal> withheld = new ArrayList<>(0);
@@ -384,10 +388,10 @@ final class PendingRequests {
         }
     }
 
-    /** The group has removed the replica. */
+    /** Called when the group has removed the replica. */
     void onRemoved() {
         changes.onRemoved();
-        // These were never appended, so they can be routed to the remaining members.
+        // These proposals were never appended, so they can be routed to the remaining members.
         for (Proposal proposal : proposals.takeWaiting()) {
             services.fail(proposal, new FlotillaException.NoLeader(key.groupId()));
         }
@@ -438,8 +442,9 @@ final class PendingRequests {
     }
 
     /**
-     * The replica has stepped down. After a transfer the new leader has all appended entries, so their callers keep waiting
-     * and are answered when this replica applies them. Any that are overwritten after all fail in {@link #onUpdate}.
+     * Called when the replica has stepped down. After a transfer the new leader has all appended entries, so their
+     * callers keep waiting and are answered when this replica applies them. Proposals whose entries are overwritten
+     * anyway fail in {@link #onUpdate}.
      */
     void onLeadershipLost(boolean transferred) {
         if (!transferred) {

@@ -13,7 +13,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** Batches the proposals that wait for one group into blocks. One per step worker, used for each of its replicas in turn. */
+/**
+ * Batches the proposals that wait for one group into blocks. One per step worker, used for each of its replicas in
+ * turn.
+ */
 public final class ProposalBatcher {
     /**
      * With this many uncommitted blocks, new proposals wait and form a larger block. That halves the number of frames
@@ -46,7 +49,7 @@ public final class ProposalBatcher {
             batch.setMeasuredNs(metrics.now());
             metrics.record(
                     HostMetrics.Sample.QUEUE_NS,
-                    batch.measuredNs() - batch.proposal(0).admittedNs());
+                    batch.measuredNs() - batch.proposal(0).submittedNs());
             metrics.record(HostMetrics.Sample.APPEND_ENTRIES, batch.count());
             raft.step(new LocalInput.Propose(block), nowNs);
         }

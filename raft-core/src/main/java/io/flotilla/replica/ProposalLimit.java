@@ -5,11 +5,11 @@ import io.flotilla.request.MemoryLimit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the bytes that the proposals of one group hold until they are applied. It borrows them in portions from the
- * host's budget. Thread safe; a proposal that fits the borrowed portions costs one compare-and-set.
+ * Limits the bytes that the proposals of one group hold until they are applied. It borrows memory in fixed-size
+ * portions from the host's budget. Thread safe; a proposal that fits the borrowed portions costs one compare-and-set.
  *
  * <p>One atomic long holds both numbers: the portions in its high bits, and the bytes in flight in its low {@link
- * #BYTES_BITS}. Until the limit is retired, the bytes never exceed the portions.
+ * #BYTES_BITS}. Until the limit is retired, the bytes never exceed the borrowed memory.
  */
 public final class ProposalLimit implements MemoryLimit {
     /** The unit in which replicas borrow, in bytes. Small, so that the budget is enough for very many busy groups. */
@@ -18,10 +18,10 @@ public final class ProposalLimit implements MemoryLimit {
     private static final int BYTES_BITS = 37;
     private static final long BYTES_MASK = (1L << BYTES_BITS) - 1;
     private static final long ONE_PORTION = 1L << BYTES_BITS;
-    /** A cap that keeps the two numbers from overflowing into each other. */
+    /** Caps the limit, so that the byte count cannot overflow into the bits of the portion count. */
     private static final long MAX_BYTES = 1L << (BYTES_BITS - 2);
 
-    /** The most that is borrowed ahead of need, so that a busy group rarely touches the host's budget. */
+    /** The maximum number of portions to borrow in advance, so that a busy group rarely touches the host's budget. */
     private static final long MAX_SPARE_PORTIONS = 64;
 
     private final long limitBytes;
@@ -37,7 +37,7 @@ public final class ProposalLimit implements MemoryLimit {
     }
 
     @Override
-    public boolean admit(long bytes) {
+    public boolean tryAcquire(long bytes) {
         while (true) {
             // Adding first and undoing on failure would make concurrent callers fail too.
             long before = state.get();
@@ -45,7 +45,7 @@ public final class ProposalLimit implements MemoryLimit {
             if (after > limitBytes) {
                 return false;
             }
-            if (after <= borrowed(before)) {
+            if (after <= borrowedBytesOf(before)) {
                 if (state.compareAndSet(before, before + bytes)) {
                     return true;
                 }
@@ -64,38 +64,41 @@ public final class ProposalLimit implements MemoryLimit {
         }
     }
 
-    /** Admits nothing from now on, and returns all portions to the host's budget. */
+    /** Grants no more permits, and returns all portions to the host's budget. */
     synchronized void retire() {
         retired = true;
         returnSparePortions();
     }
 
-    /** Bytes admitted and not released. */
+    /** The bytes held by unreleased permits. */
     long bytes() {
         return state.get() & BYTES_MASK;
     }
 
-    /** Bytes that are borrowed of the host's budget. */
+    /** The bytes borrowed from the host's budget. */
     long borrowedBytes() {
-        return borrowed(state.get());
+        return borrowedBytesOf(state.get());
     }
 
     /**
      * Borrows enough portions for {@code need} bytes. Returns false if the host's budget is exhausted; after true, the
-     * caller must retry its admission.
+     * caller must retry its reservation.
      */
     private synchronized boolean borrow(long need) {
         long held = state.get() / ONE_PORTION;
         long missing = portions(need) - held;
         long spare = Math.min(held / 2, MAX_SPARE_PORTIONS);
-        return !retired && (missing <= 0 || (spare > 0 && take(held, missing + spare)) || take(held, missing));
+        return !retired
+                && (missing <= 0
+                        || (spare > 0 && tryTakePortions(held, missing + spare))
+                        || tryTakePortions(held, missing));
     }
 
     /**
      * Takes {@code count} portions from the host's budget. After its first proposal, a group gets at most half of what
      * the other groups leave, so that a slow group cannot block them.
      */
-    private boolean take(long held, long count) {
+    private boolean tryTakePortions(long held, long count) {
         long freeAfter = (memory.limitBytes() - memory.reservedBytes()) / PORTION_BYTES - count;
         boolean lent = (held == 0 || held + count <= freeAfter) && memory.tryReserve(count * PORTION_BYTES);
         if (lent) {
@@ -121,7 +124,7 @@ public final class ProposalLimit implements MemoryLimit {
         return retired ? 0 : portions(now & BYTES_MASK);
     }
 
-    private static long borrowed(long state) {
+    private static long borrowedBytesOf(long state) {
         return state / ONE_PORTION * PORTION_BYTES;
     }
 

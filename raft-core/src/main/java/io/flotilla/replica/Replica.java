@@ -39,7 +39,7 @@ public final class Replica extends Scheduled {
     private final ApplyFeed feed;
     private final @Nullable GroupClock clock;
     private final ProposalBatcher batcher;
-    /** Created on demand and dropped when the replica sleeps, as is {@link #offers}. */
+    /** Created on demand and dropped when the replica sleeps, like {@link #offers}. */
     private @Nullable PendingRequests requests;
 
     private long lastReadId;
@@ -121,14 +121,14 @@ public final class Replica extends Scheduled {
         statusOverride = text;
     }
 
-    /** The member on {@code hostId}; 0 for none. */
+    /** The replica id of the member on {@code hostId}; 0 for none. */
     public long memberOn(String hostId) {
         return hosts.memberOn(hostId);
     }
 
     /** The host of a replica of this group; empty if it is unknown. */
     public String hostOf(long replicaId) {
-        // The membership omits this replica if it comes from an older snapshot, or if it removes this replica.
+        // The membership omits this replica if the membership is from an older snapshot or removes this replica.
         return replicaId == key.replicaId() ? services.hostId() : hosts.hostOf(replicaId);
     }
 
@@ -141,11 +141,11 @@ public final class Replica extends Scheduled {
 
     /**
      * Whether {@code message} is for this replica and comes from the host of its sender. An unknown sender may have
-     * joined while this replica was down, so it is bound to the first host that uses its id.
+     * joined while this replica was down, so its replica id is bound to the first host that uses that id.
      *
      * @param fromStore the store incarnation of that host, which must match the member's
-     * @param isFirstStore whether that is the first store seen for the host; a member without a recorded store is
-     *     bound to it
+     * @param isFirstStore whether that is the first store seen for the host; a member without a recorded store is bound
+     *     to that first store
      */
     public boolean isFrom(Message message, String fromHost, long fromStore, boolean isFirstStore) {
         if (message.to() != key.replicaId()) {
@@ -153,7 +153,7 @@ public final class Replica extends Scheduled {
         }
         if (raft.leaderId() == 0) {
             // Rebind the id, so that a faulty host cannot lock out a leader or a candidate by using its id first.
-            hosts = hosts.moved(message.from(), fromHost);
+            hosts = hosts.withNonMemberMoved(message.from(), fromHost);
         }
         String host = hostOf(message.from(), fromHost);
         return fromHost.equals(host) && hosts.isStore(message.from(), fromStore, isFirstStore);
@@ -163,23 +163,26 @@ public final class Replica extends Scheduled {
     private String hostOf(long replicaId, String fromHost) {
         String host = hosts.hostOf(replicaId);
         if (host.isEmpty()) {
-            hosts = hosts.with(replicaId, fromHost);
+            hosts = hosts.withNonMember(replicaId, fromHost);
             return fromHost;
         }
         return host;
     }
 
     /** Whether {@code message} is for an earlier replica on this host, and comes from the host of its sender. */
-    public boolean isForFormer(Message message, String fromHost) {
+    public boolean isForFormerReplica(Message message, String fromHost) {
         return message.to() < key.replicaId() && fromHost.equals(hostOf(message.from(), fromHost));
     }
 
-    /** Handles a message for an earlier replica on this host: a sender that was removed is notified. */
-    public void onMessageForFormer(Message message, long nowNs) {
+    /**
+     * Handles a message addressed to an earlier replica on this host. If the sender was removed from the group, tells
+     * it so.
+     */
+    public void onMessageForFormerReplica(Message message, long nowNs) {
         raft.notifyIfRemoved(message.from(), nowNs);
     }
 
-    /** The host of a replica without a leader asks whether that replica was removed. */
+    /** Called when a peer asks whether its leaderless replica was removed from the group. */
     public void onRemovalQuery(long replicaId, String fromHost, long nowNs) {
         if (fromHost.equals(hostOf(replicaId, fromHost))) {
             raft.notifyIfRemoved(replicaId, nowNs);
@@ -222,11 +225,11 @@ public final class Replica extends Scheduled {
     }
 
     /** Queues a read or a change of the membership. */
-    public void membershipCall(Request request) {
+    public void queueMembershipCall(Request request) {
         requests().addMembershipCall(request);
     }
 
-    /** An apply task has finished. */
+    /** Called when an apply task has finished. */
     public void onApplied(ApplyTask task, long nowNs) {
         requests().onApplied(task, nowNs);
         Throwable cause = task.failure();
@@ -250,12 +253,13 @@ public final class Replica extends Scheduled {
     }
 
     private void stopLeadingIfDisabled() {
-        if (failure != null && !retired) { // a retired replica's state machine is told when it is closed
+        // A retired replica's state machine gets onLeaderStop when it is closed.
+        if (failure != null && !retired) {
             feed.stopLeading();
         }
     }
 
-    /** The log reader has read entries for {@code member}, or if that is 0, for the state machine. */
+    /** Called when the log reader has read entries for {@code member}. Member 0 stands for the local state machine. */
     public void onRange(long member, long low, List<EntryBlock> blocks, long nowNs) {
         if (member == 0) {
             feed.onRange(low, blocks);
@@ -277,14 +281,14 @@ public final class Replica extends Scheduled {
         if (!installing) {
             snapshots.process(nowNs);
         }
-        // Committed entries are applied first, so that the next proposals of their callers leave in this iteration.
-        drain();
+        // Apply committed entries first, so that follow-up proposals from their callers are sent in this iteration.
+        drainUpdates();
         if (clock != null && !clock.isRunning()) {
             clock.tryStart(!requests().proposals().isEmpty(), nowNs);
-            drain();
+            drainUpdates();
         }
         if (failure == null && requests().submit(nowNs)) {
-            drain();
+            drainUpdates();
         }
         publish();
         rescheduleClock();
@@ -309,10 +313,11 @@ public final class Replica extends Scheduled {
         }
     }
 
-    private void drain() {
-        // Inline apply steps the protocol again, so there may be a second update; each round makes progress.
+    private void drainUpdates() {
+        // Applying entries on this thread steps the protocol again, which may produce another update. Each pass of the
+        // loop makes progress.
         while (failure == null) {
-            boolean fed = feed.feed(raft.applyTo());
+            boolean fed = feed.submitNextTask(raft.applyTo());
             if (raft.hasUpdate()) {
                 handleUpdate(raft.update());
             } else if (!fed) {
@@ -363,7 +368,7 @@ public final class Replica extends Scheduled {
                     null);
         } else if (update.removed) {
             requests().onRemoved();
-            // Published first: callers whose requests fail here retry elsewhere only if they see the removal.
+            // Publish the removal first: callers whose requests fail here retry elsewhere only if they see the removal.
             handle.publishRemoval();
             disable("removed from its group", null);
             services.onRemoved(this);
@@ -414,7 +419,7 @@ public final class Replica extends Scheduled {
         return new Callers(requests, snapshots);
     }
 
-    /** Whether a proposal or a ReadIndex request is on its way through the group. */
+    /** Whether a proposal or a ReadIndex request is in flight. */
     public boolean hasRequestsInProgress() {
         return requests != null && requests.isInProgress();
     }
@@ -489,7 +494,7 @@ public final class Replica extends Scheduled {
 
     // ---- background work and compaction -----------------------------------------------------------------------------
 
-    /** Whether another thread is working for this replica. It cannot be released until that ends. */
+    /** Whether another thread is working for this replica. The replica cannot be released until that work ends. */
     public boolean isBusy() {
         return feed.isBusy() || snapshots.isSaving();
     }
@@ -499,7 +504,7 @@ public final class Replica extends Scheduled {
     }
 
     /** Frees the queues and buffers that a suspended replica does not need. */
-    public void shrink() {
+    public void releaseBuffers() {
         if (requests != null && requests.isEmpty()) {
             lastReadId = requests.lastReadId();
             requests = null;
@@ -535,7 +540,7 @@ public final class Replica extends Scheduled {
                 && callers().isEmpty()
                 && feed.isIdle(raft.lastIndex())
                 && snapshots.isIdle(iterationNs)
-                && compactable() < raft.firstIndex();
+                && compactableIndex() < raft.firstIndex();
     }
 
     public long electionTimeoutNs() {
@@ -556,7 +561,7 @@ public final class Replica extends Scheduled {
      * The index up to which the log can be compacted: those entries are in the state machine's durable state or in a
      * snapshot, and no member needs them.
      */
-    public long compactable() {
+    public long compactableIndex() {
         SnapshotRecord newest = handle.snapshot();
         long covered = isOnDisk() ? feed.syncedIndex() : newest == null ? 0 : newest.index();
         return snapshots.compactionIndex(covered, services.allPeersSupportSnapshotTransfer());

@@ -38,8 +38,8 @@ public final class ReplicaHandle {
     private volatile ReplicaStatus status;
     /**
      * The log indexes are outside {@link #status}, because they change with every write, and a new record would
-     * allocate 256 bytes. They are written from last to first and read from first to last, so every reader sees {@code
-     * first - 1 ≤ commit ≤ last}.
+     * allocate 256 bytes. They are written in the order last, commit, first, and read in the opposite order, so every
+     * reader sees {@code first - 1 ≤ commit ≤ last}.
      */
     private volatile long firstIndex;
 
@@ -118,7 +118,7 @@ public final class ReplicaHandle {
 
     public void publishSnapshot(SnapshotRecord newest) {
         snapshot = newest;
-        changed();
+        notifyWatcher();
     }
 
     /** Bytes received so far of the snapshot that was last fetched from another host. */
@@ -138,13 +138,13 @@ public final class ReplicaHandle {
         fetchedBytes = bytes;
     }
 
-    /** The limit on the proposals of this replica, which borrows from that of the host. */
+    /** The memory limit for this replica's proposals. It borrows from the host's budget. */
     public ProposalLimit limit() {
         return limit;
     }
 
-    /** Why {@link #limit} refused a proposal. */
-    public FlotillaException busy() {
+    /** The error for a proposal that {@link #limit} has refused. */
+    public FlotillaException busyError() {
         long used = limit.bytes();
         String reached = used + Limits.MAX_PAYLOAD_BYTES > config.maxUncommittedBytes()
                 ? "the limit of the group is " + config.maxUncommittedBytes()
@@ -167,7 +167,9 @@ public final class ReplicaHandle {
         limit.release(bytes);
     }
 
-    /** The replica has stopped: its limit admits nothing more, and returns its memory to the host. */
+    /**
+     * Called when the replica has stopped. Its memory limit grants no more permits, and returns its memory to the host.
+     */
     public void retire() {
         limit.retire();
     }
@@ -213,12 +215,12 @@ public final class ReplicaHandle {
         return hangs != null ? hangs : status.text();
     }
 
-    /** Whether a call into its state machine hangs. */
+    /** Whether a call into the replica's state machine hangs. */
     public boolean isStuck() {
         return stuck != null;
     }
 
-    /** Describes a state machine call that hangs; null when it has returned. */
+    /** Publishes the description of a stuck state machine call. Pass null once the call has returned. */
     public void publishStuck(@Nullable String text) {
         stuck = text;
     }
@@ -267,7 +269,7 @@ public final class ReplicaHandle {
 
     void publishCommitted(MembershipEntry committed) {
         committedMembership = committed;
-        changed();
+        notifyWatcher();
     }
 
     /** The first index that is still in the log; 0 until the replica is active. */
@@ -280,7 +282,7 @@ public final class ReplicaHandle {
         if (!now.text().equals(text) || !now.role().equals(role)) {
             removed = role.equals(ReplicaStatus.REMOVED);
             status = now.withRole(role, text);
-            changed();
+            notifyWatcher();
         }
     }
 
@@ -290,7 +292,7 @@ public final class ReplicaHandle {
 
     void publishLeader(LeaderInfo leader) {
         status = status.withLeader(leader);
-        changed();
+        notifyWatcher();
         if (leader.replicaId() != config.replicaId()) {
             matched = MatchIndexes.NONE;
         }
@@ -306,15 +308,15 @@ public final class ReplicaHandle {
         commitIndex = commit;
         if (firstIndex != first) {
             firstIndex = first;
-            changed();
+            notifyWatcher();
         }
     }
 
-    public void watch(LongConsumer newWatcher) {
+    public void setWatcher(LongConsumer newWatcher) {
         watcher = newWatcher;
     }
 
-    private void changed() {
+    private void notifyWatcher() {
         watcher.accept(config.groupId());
     }
 }

@@ -29,10 +29,10 @@ public interface ReplicaServices {
     /** Adds a write to this iteration's batch. */
     void save(LogWrite write);
 
-    /** Adds the memberships of a group's log to the batch that has the write that changed them. */
+    /** Persists the memberships of a group's log, in the same batch as the log write that changed them. */
     void recordMemberships(long groupId, long groupUid, List<MembershipEntry> memberships);
 
-    /** The committed membership has changed, or the replica has just started with it. */
+    /** Called when the committed membership has changed, or the replica has just started with it. */
     void onCommitted(Replica replica, Membership membership);
 
     /** Submits an apply task. {@link Replica#onApplied} follows, possibly before this returns. */
@@ -77,13 +77,13 @@ public interface ReplicaServices {
     /** Returns a request to the router, which fails it or lets it wait for a leader. */
     void fail(Request request, FlotillaException cause);
 
-    /** Runs a task that completes callers' futures on a thread for user code. */
+    /** Runs {@code completing}, which completes callers' futures, on a thread for user code. */
     void runCallback(Runnable completing);
 
     /** Persists and logs the quarantine of a replica. */
     void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause);
 
-    /** The group has removed the replica: replaces its log with a tombstone. */
+    /** Replaces the log of a removed replica with a tombstone. */
     void onRemoved(Replica replica);
 
     Completions completions();
@@ -97,12 +97,18 @@ public interface ReplicaServices {
     /** True if that host has just been sent a whole snapshot. */
     boolean isInstallingSnapshot(Replica replica, String toHost);
 
-    /** Whether that host may be offered a snapshot now. If not, it is queued, and the replica asks again later. */
+    /**
+     * Whether that host may be offered a snapshot now. If not, the transfer is queued, and the replica asks again
+     * later.
+     */
     boolean mayOfferSnapshot(Replica replica, String toHost);
 
-    /** The snapshot that a host has begun to fetch, which it may finish although a newer one exists; null for none. */
+    /**
+     * The snapshot that a host has begun to fetch; null for none. The host may finish fetching it even if a newer
+     * snapshot exists.
+     */
     @Nullable
-    SnapshotRecord begunSnapshot(Replica replica, String toHost);
+    SnapshotRecord snapshotInTransfer(Replica replica, String toHost);
 
     /** Fetches the snapshot that a leader offers, unless that is already in progress. */
     void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost);
@@ -110,7 +116,7 @@ public interface ReplicaServices {
     /** Whether all known peers can receive snapshots. Older releases catch up only from the log. */
     boolean allPeersSupportSnapshotTransfer();
 
-    /** Leader, term or role changed. */
+    /** Called when the replica's leader, term or role has changed. */
     void onLeadership(Replica replica);
 
     /** Adds a checkpoint of the session table to the current write batch. */
@@ -125,7 +131,7 @@ public interface ReplicaServices {
     /** The id of this host. */
     String hostId();
 
-    /** The time of the next timer entry may have changed. */
+    /** Called when the time of the next timer entry may have changed. */
     void reschedule(GroupClock clock);
 
     /** Reads the real monotonic clock. */

@@ -12,7 +12,7 @@ import java.util.List;
  * @param membershipIndex the log index of that membership
  * @param leader the leader, as far as this replica knows
  * @param role in lower case; see {@link io.flotilla.GroupInfo} for the values
- * @param text why it makes no progress; "ok" otherwise
+ * @param text why the replica makes no progress; "ok" otherwise
  */
 public record ReplicaStatus(Membership membership, long membershipIndex, LeaderInfo leader, String role, String text) {
     static final String FAILED = "failed";

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * member that lags a little needs no snapshot. Owned by the step worker.
  */
 final class RetainedLog {
-    /** The limit on the log that is kept only for lagging members. */
+    /** The maximum bytes of log that are kept only for lagging members. */
     static final long MAX_BYTES = 32L << 20;
 
     /** The limit is tracked in this many segments. */
@@ -15,12 +15,15 @@ final class RetainedLog {
 
     private static final long SEGMENT_BYTES = MAX_BYTES / SEGMENTS;
 
-    /** A ring with the last index of each of the latest segments; null until the first is full. */
+    /** A ring with the last index of each of the latest segments; null until the first segment is full. */
     private long @Nullable [] segmentEnds;
 
     private long segments;
 
-    /** The state machine has applied the log up to {@code index}, and {@code bytes} of it since the replica started. */
+    /**
+     * Records that the log is applied up to {@code index}. {@code bytes} is the total applied since the replica
+     * started.
+     */
     void onApplied(long index, long bytes) {
         while (bytes / SEGMENT_BYTES > segments) {
             if (segmentEnds == null) {
@@ -36,8 +39,8 @@ final class RetainedLog {
      *
      * @param covered the last index in the snapshot
      * @param matchedByAll the last index that every member has
-     * @param snapshotsAreSent whether lagging members can be sent a snapshot; if not, the log is kept until all have
-     *     it
+     * @param snapshotsAreSent whether lagging members can be sent a snapshot; if not, the log is kept until all members
+     *     have it
      */
     long compactionIndex(long covered, long matchedByAll, boolean snapshotsAreSent) {
         boolean isFull = snapshotsAreSent && segmentEnds != null && segments >= SEGMENTS;

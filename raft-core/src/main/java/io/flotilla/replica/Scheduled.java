@@ -19,7 +19,7 @@ public abstract class Scheduled {
         SYNC(16),
         /** Replicas that had no leader at the last removal probe. */
         LEADERLESS(32),
-        /** Suspended replicas that keep a timer for their callers. */
+        /** Suspended replicas that keep a timer for the deadlines of pending requests. */
         SUSPENDED_WITH_TIMER(64);
 
         private final int bit;
@@ -38,7 +38,7 @@ public abstract class Scheduled {
     /** When the deadlines of the replica's pending requests must be checked. May be earlier than necessary. */
     public long callersDueNs = Long.MAX_VALUE;
 
-    /** When a leader announces a commit index that no append has carried. */
+    /** When the leader must announce its commit index, if no append has carried it by then. */
     public long commitDueNs = Long.MAX_VALUE;
 
     /** When the replica next refreshes its status, compacts its log, and may fall asleep. */
@@ -64,7 +64,7 @@ public abstract class Scheduled {
 
     private byte lists;
 
-    /** Notes whether the replica is on a list. Returns true if that is a change. */
+    /** Notes whether the replica is on a list. Returns true if the flag has changed. */
     public boolean setListed(WorkList list, boolean listed) {
         boolean change = isListed(list) != listed;
         lists = (byte) (listed ? lists | list.bit : lists & ~list.bit);

@@ -21,7 +21,7 @@ public final class SleepState {
     public int position;
     /** Whether the replica is in a queue of the election pacer. */
     public boolean queued;
-    /** Whether the pacer has admitted an election for the replica since the replica last knew a leader. */
+    /** Whether the pacer has let the replica start an election since the replica last knew a leader. */
     public boolean triedElection;
     /**
      * Whether the replica has received a vote request since it was queued, which shows that another replica is
@@ -30,8 +30,8 @@ public final class SleepState {
     public boolean sawCandidate;
 
     /**
-     * The membership at the time when the replica last offered or accepted support or sleep. Its members are notified
-     * when that agreement ends. Null if there is no agreement.
+     * The membership at the time when the replica last offered or accepted an agreement to rely on pulses or to sleep.
+     * Its members are notified when that agreement ends. Null if there is no agreement.
      */
     public @Nullable Membership agreedIn;
 
@@ -41,7 +41,7 @@ public final class SleepState {
      */
     public String agreedWith = "";
 
-    /** The leader's step worker, on whose pulses the replica relies. */
+    /** The number of the leader's step worker, on whose pulses the replica relies. */
     public short leaderWorker;
 
     /** Whether the replica woke as a follower and has not heard from its leader since. */
@@ -56,7 +56,7 @@ public final class SleepState {
 
     /** Whether the replica is a leader with nothing to send but heartbeats. */
     public boolean quiet;
-    /** When the next heartbeat of a quiet leader is due. */
+    /** When the next heartbeat of an idle leader is due. */
     public long heartbeatDueNs = Long.MIN_VALUE;
 
     public boolean isAwake() {

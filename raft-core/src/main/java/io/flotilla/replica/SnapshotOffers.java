@@ -18,8 +18,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Offers snapshots to members that need entries that the leader has compacted. The leader offers its own snapshot, or
- * if its host is at its limit of transfers, that of another member. Owned by the step worker.
+ * Offers snapshots to members that need entries that the leader has compacted. The leader offers its own snapshot. If
+ * its host is at the limit of concurrent transfers, it offers another member's snapshot. Owned by the step worker.
  *
  * <pre>
  * 1 The leader sends SnapshotWanted to a member that is up to date.
@@ -53,8 +53,8 @@ public final class SnapshotOffers {
     }
 
     /**
-     * Offers the snapshot that the member has begun to fetch, or else the newest, if the log continues from it.
-     * Otherwise a new snapshot is taken, and offered the next time that the protocol asks.
+     * Offers the snapshot that the member has begun to fetch, or else the newest snapshot. The log must continue from
+     * the offered snapshot. If it does not, a new snapshot is taken, and offered the next time that the protocol asks.
      */
     void offer(long member, long nowNs) {
         String host = replica.hostOf(member);
@@ -69,13 +69,14 @@ public final class SnapshotOffers {
             offerPeerSnapshot(member, host, nowNs);
             return;
         }
-        SnapshotRecord begun = services.begunSnapshot(replica, host);
+        SnapshotRecord begun = services.snapshotInTransfer(replica, host);
         SnapshotRecord offered = begun != null && isFollowedByLog(begun.index()) ? begun : usableSnapshot();
         if (offered == null) {
             snapshots.requestForMember();
             return;
         }
-        replica.handle().publishSnapshotFailure(null); // an earlier failure does not hold up this member
+        // Clear any earlier snapshot failure, because it no longer blocks this member.
+        replica.handle().publishSnapshotFailure(null);
         services.send(
                 host,
                 new SnapshotOffer(
@@ -122,7 +123,7 @@ public final class SnapshotOffers {
         }
     }
 
-    /** The newest local snapshot; null if the log does not continue from it, or it is damaged. */
+    /** The newest local snapshot; null if the log does not continue from it, or the snapshot is damaged. */
     private @Nullable SnapshotRecord usableSnapshot() {
         SnapshotRecord newest = replica.handle().snapshot();
         return newest == null || !isFollowedByLog(newest.index()) || snapshots.isDamaged(newest) ? null : newest;
@@ -138,7 +139,8 @@ public final class SnapshotOffers {
         SnapshotHeld known = held;
         boolean fits = known != null && known.source() != member && isFollowedByLog(known.index());
         if (known != null && fits) {
-            snapshots.onServed(recordOf(known), nowNs); // keeps the log after that snapshot
+            // Keep the log entries that follow the peer's snapshot.
+            snapshots.onServed(recordOf(known), nowNs);
             services.send(host, known);
         }
         if (!fits || nowNs - heldNs > FRESH_NS) {
@@ -165,7 +167,7 @@ public final class SnapshotOffers {
                 new SnapshotWanted(0, key.groupId(), replica.groupUid(), 0, raft.firstIndex() - 1));
     }
 
-    /** The leader asks which snapshot this member has. */
+    /** Called when the leader asks which snapshot this member has. */
     public void onWanted(SnapshotWanted wanted, String fromHost) {
         if (raft.leaderId() == 0 || replica.handle().isWitness() || !fromHost.equals(replica.hostOf(raft.leaderId()))) {
             return;
@@ -190,7 +192,9 @@ public final class SnapshotOffers {
                         newest.checksum()));
     }
 
-    /** A member reports its snapshot to the leader, or the leader passes that report to a lagging member. */
+    /**
+     * Called when a member reports its snapshot to the leader, or the leader passes that report to a lagging member.
+     */
     public void onHeld(SnapshotHeld report, String fromHost, long nowNs) {
         if (raft.role() == RoleKind.LEADER) {
             if (fromHost.equals(report.hostId()) && fromHost.equals(replica.hostOf(report.source()))) {

@@ -70,7 +70,7 @@ public final class SnapshotTask {
         }
     }
 
-    /** Bytes written so far. Any thread. */
+    /** Bytes written so far. Thread safe. */
     public long written() {
         return saver.written();
     }

@@ -22,7 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when one replica takes a snapshot, and tracks it with its callers. Owned by the step worker.
+ * Decides when one replica takes a snapshot, and tracks the snapshot and the callers waiting for it. Owned by the step
+ * worker.
  *
  * <p>A snapshot that is due or requested reserves a snapshot thread, and pauses updates until the state is captured.
  * When its file is durable and recorded in the log store, the log can be compacted.
@@ -33,24 +34,27 @@ public final class Snapshots {
     /** The pause after a failed snapshot; doubled each time, up to five minutes. */
     private static final long RETRY_NS = 10_000_000_000L;
 
-    /** How long the log after a snapshot is kept once another host has fetched a chunk of it. */
+    /**
+     * After another host fetches a chunk of a snapshot, the log entries that follow the snapshot are kept for this
+     * long.
+     */
     private static final long SERVING_NS = 30_000_000_000L;
 
     /**
-     * The log after a snapshot that is being fetched is kept until it exceeds both this size and the snapshot's size.
-     * A member that falls further behind during the transfer would never catch up.
+     * While a snapshot is being fetched, the log that follows it is kept until that log exceeds both this many bytes
+     * and the snapshot's size. A member that falls further behind during the transfer would never catch up.
      */
     private static final long SERVING_BYTES = 256L << 20;
 
-    /** The number of blocks in the log is checked against the replica's limit each time it has grown by this many. */
+    /** Each time the log grows by this many blocks, its block count is checked against the replica's limit. */
     private static final int BLOCKS_PER_CHECK = 256;
 
     private static final int MAX_DOUBLINGS = 5;
     private static final int MAX_CALLERS = 1024;
 
     /**
-     * Each replica's thresholds are between half and all of the setting, in this many steps, so that snapshots spread
-     * out.
+     * To spread snapshots over time, each replica's thresholds are 50 to 100 % of the setting. This is the number of
+     * steps in that range.
      */
     private static final int SPREAD = 1 << 10;
 
@@ -74,7 +78,7 @@ public final class Snapshots {
     private @Nullable SnapshotTask inProgress;
     /** Whether a snapshot thread is running the task. */
     private boolean saving;
-    /** The applied bytes of log at the newest snapshot, counted since the replica started. */
+    /** The bytes of log that the replica had applied, since its start, when the newest snapshot was taken. */
     private long savedBytes;
 
     /** Whether a lagging member needs a snapshot. */
@@ -83,12 +87,12 @@ public final class Snapshots {
     private @Nullable SnapshotRecord served;
     /** When a chunk was last fetched. */
     private long servedNs;
-    /** The applied bytes of log when the first chunk was fetched. */
+    /** The bytes of log that the replica had applied when the first chunk was fetched. */
     private long servedFromBytes;
     /** The newest snapshot, if it is known to be damaged. */
     private @Nullable SnapshotRecord damaged;
 
-    /** The blocks that were applied since the last snapshot began. */
+    /** The number of blocks that were applied since the last snapshot began. */
     private int blocks;
 
     private boolean tooManyBlocks;
@@ -194,7 +198,7 @@ public final class Snapshots {
         wanted |= inProgress == null;
     }
 
-    /** Another host has fetched a chunk of this snapshot. */
+    /** Called when another host has fetched a chunk of this snapshot. */
     public void onServed(SnapshotRecord snapshot, long nowNs) {
         SnapshotRecord before = served;
         if (before == null || snapshot.index() < before.index()) {
@@ -204,7 +208,7 @@ public final class Snapshots {
         servedNs = nowNs;
     }
 
-    /** Takes a new snapshot if this damaged one is the newest. */
+    /** Takes a new snapshot if the damaged snapshot is the newest. */
     public void onDamaged(SnapshotRecord snapshot) {
         if (snapshot.equals(handle.snapshot())) {
             damaged = snapshot;
@@ -224,7 +228,7 @@ public final class Snapshots {
         endServing(nowNs);
         SnapshotRecord newest = handle.snapshot();
         if (automatic && newest != null && newest.index() >= raft.firstIndex()) {
-            long index = replica.compactable();
+            long index = replica.compactableIndex();
             if (index >= raft.firstIndex()) {
                 raft.step(new LocalInput.Compact(index), nowNs);
             }
@@ -293,7 +297,7 @@ public final class Snapshots {
                 && (last == null || bytes >= last.length() / 2);
     }
 
-    /** The state is captured, so updates can continue. */
+    /** Called when the state is captured, so updates can continue. */
     public void onCaptured() {
         feed.setPaused(false);
     }
@@ -302,12 +306,12 @@ public final class Snapshots {
         return saving;
     }
 
-    /** Whether no snapshot is being taken or sent, is due, or waits for a retry. */
+    /** Whether there is no snapshot work: none in progress, being sent, due or awaiting a retry. */
     boolean isIdle(long nowNs) {
         return inProgress == null && served == null && (failures == 0 || nowNs - notBeforeNs >= 0) && !isDue(nowNs);
     }
 
-    /** The task has finished. Returns whether there is a file to record. */
+    /** Called when the task has finished. Returns whether there is a file to record. */
     public boolean onSaved(SnapshotTask task, long nowNs) {
         saving = false;
         feed.setPaused(false);
@@ -344,7 +348,7 @@ public final class Snapshots {
                         replica.key() + " snapshot failed: " + failure.getMessage(), failure));
     }
 
-    /** The snapshot is recorded in the log store. */
+    /** Called when the snapshot is recorded in the log store. */
     public void onRecorded(SnapshotTask task, SnapshotRecord record) {
         inProgress = null;
         failures = 0;

@@ -42,7 +42,7 @@ public final class TimerWheel {
         return Long.MAX_VALUE;
     }
 
-    /** Adds a timer for an owner that has none. A deadline in the past counts as the current tick. */
+    /** Adds a timer for an owner that has no timer yet. A deadline in the past counts as the current tick. */
     public void add(Scheduled owner, long deadlineNs) {
         int bucket = (int) (Math.max(tick, (deadlineNs - startNs) / TICK_NS) % BUCKETS);
         Scheduled head = buckets[bucket];
@@ -59,8 +59,8 @@ public final class TimerWheel {
         count++;
     }
 
-    /** Cancels the timer of an owner that has one. */
-    @SuppressWarnings("ReferenceEquality") // list nodes
+    /** Cancels the owner's timer, which must exist. */
+    @SuppressWarnings("ReferenceEquality") // list nodes are compared by identity
     public void remove(Scheduled owner) {
         if (buckets[owner.timerBucket] == owner) {
             buckets[owner.timerBucket] = owner.nextTimer == owner ? null : owner.nextTimer;
@@ -73,8 +73,11 @@ public final class TimerWheel {
         count--;
     }
 
-    /** Passes the owners of the due timers in all ticks that have ended to {@code due}, which must remove just that timer. */
-    @SuppressWarnings("ReferenceEquality") // list nodes
+    /**
+     * For every tick that has ended, calls {@code due} with the owner of each due timer. The callback must remove that
+     * timer and no other.
+     */
+    @SuppressWarnings("ReferenceEquality") // list nodes are compared by identity
     public void expire(long nowNs, Consumer<Scheduled> due) {
         long current = (nowNs - startNs) / TICK_NS;
         for (tick = Math.max(tick, current - BUCKETS); tick < current; tick++) {

@@ -87,7 +87,7 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
 
     private void checkForDeadlock() {
         if (!isDone()) {
-            EngineThreads.requireOutside("waiting for a future");
+            EngineThreads.requireNonEngineThread("waiting for a future");
         }
     }
 }

@@ -11,17 +11,17 @@ public final class EngineThreads {
     private EngineThreads() {}
 
     /** Marks the calling thread. */
-    public static void enter() {
+    public static void markCurrentThread() {
         ENGINE.set(Boolean.TRUE);
     }
 
     /** Removes the mark. */
-    public static void leave() {
+    public static void unmarkCurrentThread() {
         ENGINE.set(Boolean.FALSE);
     }
 
     /** @throws FlotillaException.WouldDeadlock on an engine thread */
-    public static void requireOutside(String call) {
+    public static void requireNonEngineThread(String call) {
         if (ENGINE.get()) {
             throw new FlotillaException.WouldDeadlock(call);
         }

@@ -6,8 +6,8 @@ import io.flotilla.Routing;
 public final class FencedProposal extends Proposal {
     private final long term;
 
-    public FencedProposal(long groupId, long term, byte kind, byte[] payload, long timeoutNs, long admittedNs) {
-        super(groupId, kind, payload, timeoutNs, Routing.LOCAL_ONLY, admittedNs);
+    public FencedProposal(long groupId, long term, byte kind, byte[] payload, long timeoutNs, long submittedNs) {
+        super(groupId, kind, payload, timeoutNs, Routing.LOCAL_ONLY, submittedNs);
         this.term = term;
     }
 

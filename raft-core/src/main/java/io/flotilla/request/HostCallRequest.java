@@ -17,7 +17,10 @@ public final class HostCallRequest extends RoutedRequest<byte[]> {
         this.payload = payload;
     }
 
-    /** A request that the host's step worker refuses at once. Only {@code DeadlineExceeded} means that it is silent. */
+    /**
+     * Creates a liveness probe, which the target's step worker refuses at once. Only {@code DeadlineExceeded} means
+     * that the host is unresponsive.
+     */
     public static HostCallRequest probe(String hostId, long timeoutNs) {
         return new HostCallRequest(hostId, "", new byte[0], timeoutNs);
     }

@@ -31,7 +31,7 @@ public final class Measurements {
     }
 
     /** Records the time since {@code startNs}, a value of {@link #now}. */
-    public void since(HostMetrics.Sample sample, long startNs) {
+    public void recordSince(HostMetrics.Sample sample, long startNs) {
         record(sample, now() - startNs);
     }
 
@@ -53,7 +53,7 @@ public final class Measurements {
     }
 
     /** Counts a request that was refused, and returns its future. */
-    public <T> CompletableFuture<T> refused(HostMetrics.Operation operation, FlotillaException cause) {
+    public <T> CompletableFuture<T> countRefusal(HostMetrics.Operation operation, FlotillaException cause) {
         count(operation, cause);
         return CompletableFuture.failedFuture(cause);
     }

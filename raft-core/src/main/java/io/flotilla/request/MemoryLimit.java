@@ -3,8 +3,8 @@ package io.flotilla.request;
 /** A limit on the bytes of requests in flight, used through {@link RoutedRequest#acquirePermit}. Thread safe. */
 public interface MemoryLimit {
     /** Counts {@code bytes}. Returns false, and counts nothing, if they do not fit. */
-    boolean admit(long bytes);
+    boolean tryAcquire(long bytes);
 
-    /** Releases bytes that {@link #admit} has counted. */
+    /** Releases bytes that {@link #tryAcquire} has counted. */
     void release(long bytes);
 }

@@ -3,7 +3,7 @@ package io.flotilla.request;
 /**
  * A request that another host has forwarded, while it waits for admission with the local requests.
  *
- * @param groupUid the incarnation of the group for which it is meant
+ * @param groupUid the incarnation of the group that the request is addressed to
  */
 public record PeerRequest(RoutedRequest<?> future, long groupUid) implements Request {
     @Override

@@ -8,17 +8,17 @@ import io.flotilla.model.EntryKind;
 public sealed class Proposal extends RoutedRequest<ProposalResult> permits FencedProposal {
     private final byte[] payload;
     private final byte kind;
-    private final long admittedNs;
+    private final long submittedNs;
 
     /**
      * @param kind an {@link EntryKind}
      * @param payload a copy that belongs to the proposal
-     * @param admittedNs a value of {@link Measurements#now}
+     * @param submittedNs a value of {@link Measurements#now}
      */
-    public Proposal(long groupId, byte kind, byte[] payload, long timeoutNs, Routing routing, long admittedNs) {
+    public Proposal(long groupId, byte kind, byte[] payload, long timeoutNs, Routing routing, long submittedNs) {
         super(groupId, timeoutNs, routing);
         this.kind = kind;
-        this.admittedNs = admittedNs;
+        this.submittedNs = submittedNs;
         this.payload = payload;
     }
 
@@ -31,8 +31,8 @@ public sealed class Proposal extends RoutedRequest<ProposalResult> permits Fence
         return kind;
     }
 
-    public long admittedNs() {
-        return admittedNs;
+    public long submittedNs() {
+        return submittedNs;
     }
 
     @Override

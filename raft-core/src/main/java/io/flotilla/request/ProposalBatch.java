@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proposals of one appended block: slot i holds the one at {@code firstIndex + i}. The step worker creates it, and
- * an apply task completes its proposals.
+ * The proposals of one appended block: slot i holds the proposal at {@code firstIndex + i}. The step worker creates it,
+ * and an apply task completes its proposals.
  */
 public final class ProposalBatch {
     private final long firstIndex;
@@ -15,10 +15,10 @@ public final class ProposalBatch {
     private final long payloadBytes;
     private final long earliestDeadlineNs;
     private final long appendedNs;
-    /** The same instant by {@link Measurements#now}. Used by the step worker only. */
+    /** The append time, as given by {@link Measurements#now}. Used only by the step worker. */
     private long measuredNs;
 
-    /** @param proposals the array is kept */
+    /** @param proposals retained, not copied */
     public ProposalBatch(
             long firstIndex,
             long term,
@@ -59,7 +59,7 @@ public final class ProposalBatch {
         return payloadBytes;
     }
 
-    /** When the block was appended, on protocol time. */
+    /** When the block was appended, in protocol time. */
     public long appendedNs() {
         return appendedNs;
     }
@@ -95,7 +95,7 @@ public final class ProposalBatch {
         }
     }
 
-    /** The entry at {@code index}, which must be in the batch, was applied. */
+    /** Completes the proposal of the applied entry at {@code index}, which must be in this batch. */
     public void complete(long index, long value, byte @Nullable [] data) {
         proposals[(int) (index - firstIndex)].answer(new ProposalResult(index, term, value, data));
     }

@@ -7,9 +7,9 @@ public final class ReadRequest extends TimedRequest<@Nullable Object> {
     /** A query that is answered with null instead of being passed to the state machine. */
     public static final Object BARRIER = new Object();
 
-    /** In place of an index: get one from a quorum. */
+    /** Special index value: obtain the read index from a quorum. */
     public static final long READ_INDEX = -1;
-    /** In place of an index: use the commit index while the leader lease is valid, otherwise {@link #READ_INDEX}. */
+    /** Special index value: use the commit index while the leader lease is valid, otherwise {@link #READ_INDEX}. */
     public static final long LEASE = -2;
 
     private final Object query;

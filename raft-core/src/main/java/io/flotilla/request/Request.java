@@ -4,8 +4,8 @@ import io.flotilla.config.Limits;
 import java.time.Duration;
 
 /**
- * An operation that a caller waits for. It reaches the step worker of its group through that worker's inbox, and belongs
- * to one thread at a time.
+ * An operation that a caller waits for. It reaches the step worker of its group through that worker's inbox, and
+ * belongs to one thread at a time.
  */
 public sealed interface Request permits TimedRequest, PeerRequest {
     long groupId();
@@ -27,7 +27,7 @@ public sealed interface Request permits TimedRequest, PeerRequest {
     /** The future that the caller holds. */
     TimedRequest<?> future();
 
-    /** Releases the request's memory permit, and fails it on the calling thread. */
+    /** Releases the request's memory permit, and fails the request on the calling thread. */
     default void reject(Throwable cause) {
         future().releasePermit();
         future().completeExceptionally(cause);

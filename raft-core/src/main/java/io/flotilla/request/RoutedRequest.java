@@ -5,11 +5,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request with a payload that any host can send to the host that serves it.
+ * A request that has a payload and can be forwarded from any host to the host that serves it.
  *
- * <p>From its admission on, it holds one memory permit: its {@link #weight}, counted against a {@link MemoryLimit}. The
- * permit moves to another limit if the local replica appears, disappears or is replaced. It is released once, when the
- * request ends, or passes to the batch in which a proposal is appended. Only the thread that owns the request uses it.
+ * <p>Once the host accepts the request, the request holds one memory permit: its {@link #weight}, counted against a
+ * {@link MemoryLimit}. The permit moves to another limit if the local replica appears, disappears or is replaced. The
+ * permit is released once, when the request ends, or passes to the batch in which a proposal is appended. Only the
+ * thread that owns the request uses the permit.
  */
 public abstract sealed class RoutedRequest<T extends @Nullable Object> extends TimedRequest<T>
         permits Proposal, GroupCallRequest, HostCallRequest {
@@ -17,7 +18,7 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
     public static final int OVERHEAD_BYTES = 64;
 
     private final Routing routing;
-    /** The limit that counts this request; null if none does. */
+    /** The limit that this request's permit counts against; null if the request holds no permit. */
     private @Nullable MemoryLimit permit;
 
     RoutedRequest(long groupId, long timeoutNs, Routing routing) {
@@ -37,11 +38,14 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
         return (long) payloadBytes() + OVERHEAD_BYTES;
     }
 
-    /** Takes a permit from {@code limit}, in place of any other. Returns false, and holds none, if it does not fit. */
+    /**
+     * Takes a permit from {@code limit}, replacing any current permit. If the request does not fit, returns false and
+     * leaves the request without a permit.
+     */
     public final boolean acquirePermit(MemoryLimit limit) {
         if (permit != limit) {
             releasePermit();
-            permit = limit.admit(weight()) ? limit : null;
+            permit = limit.tryAcquire(weight()) ? limit : null;
         }
         return permit != null;
     }
@@ -54,13 +58,16 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
         }
     }
 
-    /** Passes the permit to the caller, which releases it with those of a whole batch. Returns its bytes. */
+    /**
+     * Hands the permit to the caller, which releases the permits of a whole batch together. Returns the permit's size
+     * in bytes.
+     */
     public final long takePermit() {
         permit = null;
         return weight();
     }
 
-    /** Ends this request with the outcome of {@code result}, on the thread that completes it. */
+    /** Ends this request with the outcome of {@code result}, on the thread that completes {@code result}. */
     public final void follow(CompletableFuture<T> result) {
         var unused = result.whenComplete((value, cause) -> {
             if (cause == null) {

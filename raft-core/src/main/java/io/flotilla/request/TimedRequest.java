@@ -2,10 +2,13 @@ package io.flotilla.request;
 
 import org.jspecify.annotations.Nullable;
 
-/** A request with a deadline that is also the future its caller holds. */
+/** A request with a deadline. The same object is the future that the caller holds. */
 public abstract non-sealed class TimedRequest<T extends @Nullable Object> extends CallerFuture<T> implements Request {
     private final long groupId;
-    /** The timeout until {@link #start} is called, then the deadline. One field keeps a proposal at 64 bytes. */
+    /**
+     * Holds the timeout before {@link #start} is called, and the deadline afterwards. Sharing one field keeps a
+     * proposal at 64 bytes.
+     */
     private long timeNs;
 
     TimedRequest(long groupId, long timeoutNs) {

@@ -9,7 +9,7 @@ public final class TransferRequest extends TimedRequest<@Nullable Void> {
     private final boolean forwarded;
     private boolean optional;
 
-    /** @param forwarded whether it came from another host, and so must not be forwarded again */
+    /** @param forwarded whether the request came from another host, and so must not be forwarded again */
     public TransferRequest(long groupId, long target, long timeoutNs, boolean forwarded) {
         super(groupId, timeoutNs);
         this.target = target;
@@ -25,7 +25,10 @@ public final class TransferRequest extends TimedRequest<@Nullable Void> {
         return forwarded;
     }
 
-    /** A transfer by the local leader that is refused unless the target is responsive, so that it blocks no writes. */
+    /**
+     * Creates a transfer that the local leader refuses if the target is unresponsive, so that such a target blocks no
+     * writes.
+     */
     public static TransferRequest optional(long groupId, long target, long timeoutNs) {
         TransferRequest request = new TransferRequest(groupId, target, timeoutNs, true);
         request.optional = true;

@@ -86,7 +86,7 @@ final class BlockCommands implements CommandBatch, Command {
                 for (long index = Math.max(block.firstIndex(), from);
                         index <= Math.min(block.lastIndex(), to - 1);
                         index++) {
-                    if (filter.runs(index)) {
+                    if (filter.shouldRun(index)) {
                         count++;
                         lastCommandIndex = index;
                     }
@@ -153,7 +153,7 @@ final class BlockCommands implements CommandBatch, Command {
                 if (index >= high) {
                     return false;
                 }
-                if (index >= low && (headerLength == 0 || (sessions != null && sessions.runs(index)))) {
+                if (index >= low && (headerLength == 0 || (sessions != null && sessions.shouldRun(index)))) {
                     if (timeMs >= 0) {
                         timeMs = Math.max(timeMs, cursor.timestampMs());
                     }

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * Actions that run when a replica has applied a marker entry, before it applies the next entry. A marker closes the
- * session with id 0, which never exists, so it changes no state. Thread safe.
+ * Actions that run when a replica has applied a marker (the log entry of a consistency check), before it applies the
+ * next entry. A marker closes the session with id 0, which never exists, so it changes no state. Thread safe.
  */
 public final class Markers {
     /** Runs on the applying thread, and must not throw. */

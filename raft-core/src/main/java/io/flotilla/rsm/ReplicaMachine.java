@@ -37,14 +37,17 @@ public final class ReplicaMachine {
     public interface Results {
         void onResult(long index, long value, byte @Nullable [] data);
 
-        /** Whether a caller waits for the result at {@code index}. If not, {@link #onResult} may get other data. Called in index order. */
+        /**
+         * Whether a caller waits for the result at {@code index}. If not, {@link #onResult} may get placeholder data.
+         * Called in index order.
+         */
         default boolean isAwaited(long index) {
             return true;
         }
 
         /**
-         * Reports a session command that did not run: a duplicate gets the {@code first} result, and any other gets a
-         * {@code failure}.
+         * Reports a session command that did not run: a duplicate gets the {@code first} result, and any other skipped
+         * command gets a {@code failure}.
          */
         default void onSkipped(long index, @Nullable ProposalResult first, @Nullable FlotillaException failure) {}
     }
@@ -52,7 +55,7 @@ public final class ReplicaMachine {
     /** Replaced when closed, so that later calls fail and the user's state can be garbage collected. */
     private volatile ManagedStateMachine machine;
 
-    /** Lookups in flight, plus one until the state machine is closed. */
+    /** A reference count: the number of lookups in flight, plus one until the state machine is closed. */
     private final AtomicInteger users = new AtomicInteger(1);
 
     private final CompletableFuture<@Nullable Void> released = new CompletableFuture<>();
@@ -92,7 +95,7 @@ public final class ReplicaMachine {
      * Wraps a recovered state machine.
      *
      * @param appliedIndex the last entry that its state includes
-     * @param commandIndex the last command at or below that
+     * @param commandIndex the last command at or below {@code appliedIndex}
      * @param maxSessions the number of sessions above which one is evicted
      * @param resultMemory limits the cached results of sessions
      */
@@ -124,7 +127,10 @@ public final class ReplicaMachine {
         return machine.leaderAware() != null;
     }
 
-    /** Calls {@code onLeaderStart} or {@code onLeaderStop}, unless the state machine is closed. Threading as for {@link #apply}. */
+    /**
+     * Calls {@code onLeaderStart} or {@code onLeaderStop}, unless the state machine is closed. Threading as for
+     * {@link #apply}.
+     */
     public void notifyLeadership(long term, boolean started) throws Exception {
         LeaderAware callbacks = machine.leaderAware();
         if (callbacks == null) {
@@ -143,17 +149,17 @@ public final class ReplicaMachine {
         }
     }
 
-    /** Whether an update, a sync or a snapshot is in progress, so that closing would have to wait. Any thread. */
+    /** Whether an update, a sync or a snapshot is in progress, so that closing would have to wait. Thread safe. */
     public boolean isBusy() {
         return busy || saving;
     }
 
-    /** Index of the last entry applied. Any thread. */
+    /** Index of the last entry applied. Thread safe. */
     public long appliedIndex() {
         return appliedIndex;
     }
 
-    /** Index of the last command applied. Later applied entries are not commands. Any thread. */
+    /** Index of the last command applied. Later applied entries are not commands. Thread safe. */
     public long commandIndex() {
         return commandIndex;
     }
@@ -193,9 +199,9 @@ public final class ReplicaMachine {
     }
 
     /**
-     * Runs {@code prepare}, which may return a hash to be computed in the background, and returns the task that computes
-     * it. The state machine is not closed until both have run: if it closes before the task starts, the closing thread
-     * runs the hash, and the task does nothing. Neither may throw.
+     * Runs {@code prepare}, which may return a hash computation for a background thread, and returns a task that runs
+     * the computation. The state machine is not closed until both have run: if it closes before the task starts, the
+     * closing thread runs the hash, and the task does nothing. Neither {@code prepare} nor the computation may throw.
      *
      * @return null if there is no hash, or {@code prepare} was not run because the state machine is stopping
      */
@@ -212,7 +218,7 @@ public final class ReplicaMachine {
             all.add(hash);
             return () -> runHash(all, hash);
         } finally {
-            all.leave();
+            all.allowClose();
             onReturn();
         }
     }
@@ -222,21 +228,21 @@ public final class ReplicaMachine {
             return null;
         }
         hashes = Objects.requireNonNullElseGet(hashes, StateHashes::new);
-        return hashes.enter() ? hashes : null;
+        return hashes.tryDelayClose() ? hashes : null;
     }
 
     private void runHash(StateHashes all, Runnable hash) {
-        if (all.take(hash)) {
+        if (all.tryStartQueued(hash)) {
             try {
                 hash.run();
             } finally {
-                all.leave();
+                all.allowClose();
                 onReturn();
             }
         }
     }
 
-    /** Lets no more hashes start, and returns whether none is running. {@link #stopping} must be set. */
+    /** Prevents new hash tasks from starting, and returns whether none is running. {@link #stopping} must be set. */
     private synchronized boolean hashesEnded() {
         return hashes == null || hashes.beginClose();
     }
@@ -262,7 +268,7 @@ public final class ReplicaMachine {
         BlockCommands commands = reused == null ? new BlockCommands() : reused;
         reused = commands;
         try {
-            // Timers go to another method than commands, so each block of timers is a batch of its own.
+            // Timers and commands go to different state machine methods, so each block of timers is a separate batch.
             int first = 0;
             for (int i = 1; i < blocks.size() && blocks.get(i).firstIndex() < high; i++) {
                 if (isTimer(blocks.get(i - 1)) || isTimer(blocks.get(i))) {
@@ -282,7 +288,8 @@ public final class ReplicaMachine {
                     high,
                     results);
         } finally {
-            commands.release(); // also after a failure, because a quarantined replica keeps this object
+            // Release the blocks even after a failure, because a quarantined replica keeps this object.
+            commands.release();
         }
     }
 
@@ -360,14 +367,17 @@ public final class ReplicaMachine {
         }
     }
 
-    /** Sets the session table before the first apply. The entries from the applied index to {@code index} are not commands. */
+    /**
+     * Sets the session table before the first apply. The entries from the applied index to {@code index} are not
+     * commands.
+     */
     public void restoreSessions(SessionTable table, long index) {
         sessions = new SessionFilter(table, resultMemory);
         sessionsChanged = true;
         appliedIndex = index;
     }
 
-    /** Decodes a session table that has this replica's limit. */
+    /** Decodes a session table, and gives it this replica's limit on the number of sessions. */
     public SessionTable decodeSessions(byte[] encoded) {
         return new SessionTable(encoded, maxSessions);
     }
@@ -378,7 +388,10 @@ public final class ReplicaMachine {
         return filter == null ? new byte[0] : filter.table().encode();
     }
 
-    /** Returns a checkpoint if the table has changed since the last one. Call only while all commands are synced. */
+    /**
+     * Returns a checkpoint of the session table; null if the table has not changed since the last checkpoint. Call only
+     * while all commands are synced.
+     */
     public StoredRecord.@Nullable SessionsRecord checkpointSessions() {
         boolean changed = sessionsChanged;
         sessionsChanged = false;
@@ -391,7 +404,7 @@ public final class ReplicaMachine {
         return machine.updateMayBlock() || (awaited != null && !awaited.isEmpty());
     }
 
-    /** Whether {@link #lookup} might have to wait now. Any thread. */
+    /** Whether {@link #lookup} might have to wait now. Thread safe. */
     public boolean lookupMayBlock(Object query) {
         return machine.lookupMayBlock(query);
     }
@@ -402,7 +415,7 @@ public final class ReplicaMachine {
         try {
             return machine.lookup(query);
         } finally {
-            leave();
+            releaseReference();
         }
     }
 
@@ -430,8 +443,8 @@ public final class ReplicaMachine {
     }
 
     /**
-     * Whether a sync failed, so that its data may be lost even if a later sync succeeds. Any thread, once the state
-     * machine is idle.
+     * Whether a sync failed, so that its data may be lost even if a later sync succeeds. May be called on any thread
+     * once the state machine is idle.
      */
     public boolean hasFailedSync() {
         return syncFailed;
@@ -460,21 +473,21 @@ public final class ReplicaMachine {
     }
 
     /**
-     * Signals a running snapshot or hash to stop, and lets no new one start. Called when the replica stops. Any
-     * thread.
+     * Signals a running snapshot or hash to stop, and lets no new one start. Called when the replica stops. Thread
+     * safe.
      */
     public void stopSaving() {
         stopping = true;
     }
 
-    /** True once {@link #stopSaving} was called. Any thread. */
+    /** True once {@link #stopSaving} was called. Thread safe. */
     public boolean isStopping() {
         return stopping;
     }
 
     /**
-     * Runs {@code close} once: now, or on the thread of the call in progress when that returns. No further calls may
-     * be made to the state machine.
+     * Runs {@code close} once: immediately if the state machine is idle, otherwise when the call in progress returns,
+     * on that call's thread. No further calls may be made to the state machine.
      *
      * @return false if the close is still pending
      */
@@ -508,23 +521,25 @@ public final class ReplicaMachine {
             try {
                 open.close();
             } finally {
-                leave();
+                releaseReference();
             }
         }
     }
 
-    private void leave() {
+    private void releaseReference() {
         if (users.decrementAndGet() == 0) {
             released.complete(null);
         }
     }
 
-    /** Whether {@link #close} was called. Any thread. */
+    /** Whether {@link #close} was called. Thread safe. */
     public boolean isClosed() {
         return closed.get();
     }
 
-    /** Completes when the state machine is closed and every call has returned. Only then may its successor be created. */
+    /**
+     * Completes when the state machine is closed and every call has returned. Only then may its successor be created.
+     */
     public CompletableFuture<@Nullable Void> released() {
         return released;
     }

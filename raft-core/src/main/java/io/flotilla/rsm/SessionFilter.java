@@ -60,7 +60,7 @@ final class SessionFilter {
     }
 
     /** Whether the session entry at {@code index} is a command for the state machine. */
-    boolean runs(long index) {
+    boolean shouldRun(long index) {
         return verdicts[(int) (index - low)] == Verdict.RUN;
     }
 

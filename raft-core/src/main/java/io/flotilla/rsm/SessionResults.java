@@ -15,7 +15,8 @@ final class SessionResults {
     static final long MAX_BYTES = 4L << 20;
 
     /**
-     * Each replica may cache this much result data outside the host's budget, so that other groups cannot displace it.
+     * Each replica may cache this many bytes of result data outside the host's budget, so that other groups cannot
+     * displace it.
      */
     private static final long OWN_DATA_BYTES = 4L << 10;
 
@@ -60,8 +61,8 @@ final class SessionResults {
             return;
         }
         if (size == rowData.length || bytes > sweepAtBytes) {
-            sweep();
-            charge(dataBytes);
+            evictResults();
+            tryResizeReservation(dataBytes);
         }
         if (data != null && !reserveOrEvict(data.length)) {
             return;
@@ -79,22 +80,22 @@ final class SessionResults {
 
     /** Reserves memory for new data. If the host has none left, evicts this replica's oldest data. */
     private boolean reserveOrEvict(int length) {
-        if (charge(dataBytes + length)) {
+        if (tryResizeReservation(dataBytes + length)) {
             return true;
         }
-        sweep();
+        evictResults();
         long most = chargedBytes + OWN_DATA_BYTES - length;
         if (most >= 0) {
             removeIf(i -> rowData[i] != null && dataBytes > most);
         }
-        return charge(dataBytes + length);
+        return tryResizeReservation(dataBytes + length);
     }
 
     /**
      * Adjusts the reservation in the host's budget to cover {@code length} bytes of data. Returns false if the budget
      * is too small.
      */
-    private boolean charge(long length) {
+    private boolean tryResizeReservation(long length) {
         long wanted = Math.max(0, length - OWN_DATA_BYTES);
         if (wanted == chargedBytes) {
             return true;
@@ -109,11 +110,11 @@ final class SessionResults {
         }
     }
 
-    /** Returns the host's memory for results that no session needs any more. */
+    /** Releases to the host's budget the memory of results that no session needs any more. */
     void releaseUnneeded() {
         if (chargedBytes > 0) {
-            sweep();
-            charge(dataBytes);
+            evictResults();
+            tryResizeReservation(dataBytes);
         }
     }
 
@@ -124,11 +125,11 @@ final class SessionResults {
     void shrink() {
         if (chargedBytes > 0 && memory.reservedBytes() > memory.limitBytes() / 2) {
             removeIf(i -> rowData[i] != null && dataBytes > OWN_DATA_BYTES);
-            charge(dataBytes);
+            tryResizeReservation(dataBytes);
         }
     }
 
-    /** Returns the memory to the host. Any thread. */
+    /** Releases all reserved memory to the host's budget. Thread safe. */
     synchronized void close() {
         closed = true;
         memory.release(chargedBytes);
@@ -136,7 +137,7 @@ final class SessionResults {
     }
 
     /** Drops the results that clients have confirmed, then the oldest ones, and leaves at least half the rows free. */
-    private void sweep() {
+    private void evictResults() {
         removeIf(i -> !table.isNeeded(rows[i * FIELDS + SESSION], rows[i * FIELDS + SEQUENCE]));
         if (bytes > MAX_BYTES / 2) {
             removeIf(i -> bytes > MAX_BYTES / 2);

@@ -14,8 +14,8 @@ import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated deduplication state of a group's client sessions. It is a pure function of the log. Owned by the thread
- * that applies entries.
+ * The replicated deduplication state of a group's client sessions. It is a pure function of the log. Owned by the
+ * thread that applies entries.
  *
  * <p>Encoding, little endian, for each session: i64 id, i64 token, i64 index of its last use, i64 highest sequence
  * number, i64 lowest needed sequence number, and one bit for each number in the window.
@@ -51,7 +51,7 @@ public final class SessionTable {
             this.lastUsedIndex = lastUsedIndex;
         }
 
-        Verdict admit(long sequence, long needed) {
+        Verdict recordSequence(long sequence, long needed) {
             if (sequence < 1 || sequence <= highest - Limits.SESSION_WINDOW) {
                 return Verdict.EXPIRED;
             }
@@ -149,7 +149,7 @@ public final class SessionTable {
             return Verdict.CONTROL;
         }
         session.lastUsedIndex = index;
-        return session.admit(SessionEntry.sequence(bytes, offset), SessionEntry.lowestNeeded(bytes, offset));
+        return session.recordSequence(SessionEntry.sequence(bytes, offset), SessionEntry.lowestNeeded(bytes, offset));
     }
 
     /** Whether the client may still ask for the result of this command. */

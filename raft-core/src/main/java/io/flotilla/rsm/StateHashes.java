@@ -4,9 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The consistency hashes of one state machine, which must all end before it is closed. Thread safe.
+ * The tasks that hash one state machine for consistency checks. All must end before the state machine is closed. Thread
+ * safe.
  *
- * <p>A running hash delays the close. A hash that still waits for a thread does not wait any longer: the closing thread
+ * <p>A running task delays the close. A task that is still queued does not: the closing thread
  * runs it with its stop signal set, so that it releases its view of the state.
  */
 final class StateHashes {
@@ -14,8 +15,8 @@ final class StateHashes {
     private int running;
     private boolean closing;
 
-    /** Delays the close until {@link #leave}. Returns false if the state machine is already closing. */
-    synchronized boolean enter() {
+    /** Delays the close until {@link #allowClose}. Returns false if the state machine is already closing. */
+    synchronized boolean tryDelayClose() {
         if (closing) {
             return false;
         }
@@ -23,27 +24,27 @@ final class StateHashes {
         return true;
     }
 
-    synchronized void leave() {
+    synchronized void allowClose() {
         running--;
     }
 
-    /** Queues a hash. Call between {@link #enter} and {@link #leave}. */
+    /** Queues a task that hashes the state. Call between {@link #tryDelayClose} and {@link #allowClose}. */
     synchronized void add(Runnable hash) {
         queued.add(hash);
     }
 
-    /** As {@link #enter}, for a queued hash. If this returns false, the closing thread runs the hash. */
-    synchronized boolean take(Runnable hash) {
-        return !closing && queued.remove(hash) && enter();
+    /** As {@link #tryDelayClose}, for a queued task. If this returns false, the closing thread runs the task. */
+    synchronized boolean tryStartQueued(Runnable hash) {
+        return !closing && queued.remove(hash) && tryDelayClose();
     }
 
-    /** Lets no more hashes start. Returns whether none is running. */
+    /** Prevents new tasks from starting. Returns whether none is running. */
     synchronized boolean beginClose() {
         closing = true;
         return running == 0;
     }
 
-    /** Removes and returns the hashes that have not started. */
+    /** Removes and returns the tasks that have not started. */
     synchronized List<Runnable> takeQueued() {
         List<Runnable> all = List.copyOf(queued);
         queued.clear();

@@ -3,11 +3,11 @@ package io.flotilla.rsm;
 import io.flotilla.statemachine.TimedStateMachine;
 
 /**
- * What a {@link TimedStateMachine} reported after its last batch. The applying thread writes it; the step worker reads it
- * when the apply task has returned.
+ * What a {@link TimedStateMachine} reported after its last batch. The applying thread writes it; the step worker reads
+ * it when the apply task has returned.
  */
 public final class TimerState {
-    /** Leaves room to add elapsed time without an overflow. */
+    /** The maximum group time. It is low enough that adding elapsed time cannot overflow. */
     private static final long MAX_TIME_MS = Long.MAX_VALUE / 2;
 
     private long lastTimeMs;

@@ -42,7 +42,7 @@ class RequestRouterTest {
         request.start(parts.timers.nowNs());
         router.forward(request, "h2", 7);
         parts.outbound.flush();
-        long id = parts.outbound.unsent().getLong(0);
+        long id = parts.outbound.unsentRequestIds().getLong(0);
         parts.outbound.clearDropped();
         return id;
     }

@@ -45,7 +45,7 @@ class StepWorkerEndTest {
         for (int round = 0; round < ROUNDS; round++) {
             StepWorker worker = StillWorker.make();
             Running running = new ThreadRunner(System::nanoTime, "end-test").start(worker, (agent, cause) -> {});
-            worker.runBy(running::wake);
+            worker.setAgentHandle(running::wake);
             CyclicBarrier begin = new CyclicBarrier(OFFERERS + 1);
             AtomicBoolean ended = new AtomicBoolean();
             CountDownLatch done = new CountDownLatch(OFFERERS);
@@ -53,7 +53,7 @@ class StepWorkerEndTest {
                 new Thread(() -> offerUntil(worker, begin, ended, done)).start();
             }
             begin.await();
-            end.end(worker, running, ActiveReplicas.stopped("this test"));
+            end.end(worker, running, ActiveReplicas.stoppedError("this test"));
             ended.set(true);
             assertThat(done.await(30, TimeUnit.SECONDS)).isTrue();
             assertThat(running.stop(30_000)).isTrue();
@@ -118,7 +118,7 @@ class StepWorkerEndTest {
         CompletableFuture<@Nullable InitialState> stopped = new CompletableFuture<>();
         CompletableFuture<Boolean> offered = stopped.handle((nothing, cause) -> worker.offer(request));
         worker.submit(new Control.Stop(7, stopped));
-        worker.close(ActiveReplicas.stopped("this test"));
+        worker.close(ActiveReplicas.stoppedError("this test"));
         assertThat(offered).isCompletedWithValue(true);
         assertThat(request).isCompletedExceptionally();
     }
@@ -148,7 +148,7 @@ class StepWorkerEndTest {
     @Test
     void ordersOfEveryKindAreAnsweredAfterTheEnd() throws Exception {
         StepWorker worker = StillWorker.make();
-        worker.close(ActiveReplicas.stopped("this test"));
+        worker.close(ActiveReplicas.stoppedError("this test"));
         CompletableFuture<@Nullable InitialState> stopped = new CompletableFuture<>();
         CompletableFuture<@Nullable Void> saved = new CompletableFuture<>();
         CompletableFuture<List<Long>> drained = new CompletableFuture<>();

@@ -30,7 +30,7 @@ class StepWorkerInboxTest {
 
     private long waitingBytes() {
         worker.periodicWork().runHousekeeping();
-        return worker.counters().load().published().getOrDefault(WAITING, 0L);
+        return worker.counters().gauges().published().getOrDefault(WAITING, 0L);
     }
 
     private void turnUntilEmpty() {

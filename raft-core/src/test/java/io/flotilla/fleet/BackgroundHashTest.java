@@ -111,7 +111,7 @@ class BackgroundHashTest {
     void closedHostLeavesTheStateMachineOpenUntilItsHashReturns() {
         startWithHash(stop -> {
             fleet.stage.runFor(100);
-            EngineThreads.leave(); // the simulation's one thread now plays the application's
+            EngineThreads.unmarkCurrentThread(); // the simulation's one thread now plays the application's
             fleet.host(1).close();
             events.add("told to stop: " + stop.isStopped());
             return COMMAND;

@@ -45,7 +45,7 @@ class PlacementProperties {
             }
             PlacementConfig next = config.withHosts(hosts).withReplicas(random.nextBoolean() ? 3 : 0);
             fleet.await(fleet.host(1).placement().update(next, Fleet.TIMEOUT).exceptionally(failure -> {
-                assertThat(Futures.typed(failure))
+                assertThat(Futures.toFlotillaException(failure))
                         .as("the driver may drop a host meanwhile")
                         .isInstanceOf(FlotillaException.ConfigChanged.class);
                 return config;

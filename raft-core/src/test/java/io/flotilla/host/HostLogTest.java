@@ -41,10 +41,10 @@ class HostLogTest {
     void groupsThatCannotBeServedAreNamedAndThoseThatCanAgain() {
         HostLog log = new HostLog("h1", 0);
         groups(0).forEach((group, status) -> log.onStatus(group, status, TimeUnit.SECONDS.toNanos(1)));
-        log.write(TimeUnit.SECONDS.toNanos(1), groups(0));
-        log.write(TimeUnit.SECONDS.toNanos(5), groups(0));
+        log.logChangesIfDue(TimeUnit.SECONDS.toNanos(1), groups(0));
+        log.logChangesIfDue(TimeUnit.SECONDS.toNanos(5), groups(0));
         groups(2).forEach((group, status) -> log.onStatus(group, status, TimeUnit.SECONDS.toNanos(6)));
-        log.write(TimeUnit.SECONDS.toNanos(7), groups(2));
+        log.logChangesIfDue(TimeUnit.SECONDS.toNanos(7), groups(2));
         assertThat(lines.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .containsExactly(
@@ -59,11 +59,11 @@ class HostLogTest {
         for (long group = 2; group <= 5; group++) {
             long nowNs = TimeUnit.SECONDS.toNanos(2 * group);
             log.onStatus(group, groups(2).values().stream().toList().get(1), nowNs);
-            log.write(nowNs, groups(0));
+            log.logChangesIfDue(nowNs, groups(0));
         }
         assertThat(lines.list).isEmpty();
 
-        log.write(TimeUnit.SECONDS.toNanos(14), groups(2));
+        log.logChangesIfDue(TimeUnit.SECONDS.toNanos(14), groups(2));
 
         assertThat(lines.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
@@ -77,10 +77,10 @@ class HostLogTest {
         for (long group = 1; group <= 50_000; group++) {
             log.onStatus(group, leaderless, 0);
         }
-        log.write(TimeUnit.SECONDS.toNanos(10), groups(0));
+        log.logChangesIfDue(TimeUnit.SECONDS.toNanos(10), groups(0));
         assertThat(lines.list).isEmpty();
 
-        log.write(TimeUnit.SECONDS.toNanos(14), groups(0));
+        log.logChangesIfDue(TimeUnit.SECONDS.toNanos(14), groups(0));
 
         assertThat(lines.list).singleElement().asString().contains("cannot serve 50000 groups");
     }
@@ -91,7 +91,7 @@ class HostLogTest {
         log.onReplicaRemoved(1, 1);
         log.onReplicaRemoved(Placement.METADATA_GROUP, 1);
 
-        log.write(TimeUnit.SECONDS.toNanos(1), Map.of());
+        log.logChangesIfDue(TimeUnit.SECONDS.toNanos(1), Map.of());
 
         assertThat(lines.list)
                 .extracting(ILoggingEvent::getFormattedMessage)

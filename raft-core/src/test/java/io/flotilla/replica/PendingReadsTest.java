@@ -25,15 +25,15 @@ class PendingReadsTest {
     @Test
     void namesRiseFromTheGivenOne() {
         ask();
-        assertThat(reads.issue(0)).isEqualTo(FIRST + 1);
+        assertThat(reads.issueBatch(0)).isEqualTo(FIRST + 1);
         ask();
-        assertThat(reads.issue(0)).isEqualTo(FIRST + 2);
+        assertThat(reads.issueBatch(0)).isEqualTo(FIRST + 2);
     }
 
     @Test
     void aReadWaitsUntilItsIndexIsApplied() {
         ask();
-        long id = reads.issue(0);
+        long id = reads.issueBatch(0);
         served.addAll(reads.take(100));
         assertThat(served).as("no index yet").isEmpty();
         reads.onIndex(id, 5);
@@ -49,7 +49,7 @@ class PendingReadsTest {
     @Test
     void aLostQuestionIsAskedAgainUnderANewName() {
         ask();
-        long lost = reads.issue(10);
+        long lost = reads.issueBatch(10);
         assertThat(reads.retry(10, 20)).as("not older than that").isZero();
         long again = reads.retry(11, 20);
         assertThat(again).isGreaterThan(lost);
@@ -65,7 +65,7 @@ class PendingReadsTest {
     @Test
     void theLateAnswerToAQuestionThatWasAskedAgainServes() {
         ask();
-        long late = reads.issue(10);
+        long late = reads.issueBatch(10);
         reads.retry(11, 20);
         reads.onIndex(late, 7);
         assertThat(reads.retry(100, 100)).as("answered").isZero();
@@ -76,11 +76,11 @@ class PendingReadsTest {
     @Test
     void anAnswerServesWhatWasAskedForBeforeItsQuestionAndNothingElse() {
         ask();
-        reads.issue(10);
+        reads.issueBatch(10);
         ask();
-        long second = reads.issue(20);
+        long second = reads.issueBatch(20);
         ask();
-        reads.issue(30);
+        reads.issueBatch(30);
         reads.onIndex(second, 5);
         served.addAll(reads.take(5));
         assertThat(served).isEqualTo(asked.subList(0, 2));
@@ -89,9 +89,9 @@ class PendingReadsTest {
     @Test
     void theFirstAnswerPlacesABatchAndLaterOnesDoNot() {
         ask();
-        long first = reads.issue(10);
+        long first = reads.issueBatch(10);
         ask();
-        long second = reads.issue(20);
+        long second = reads.issueBatch(20);
         reads.onIndex(first, 5);
         reads.onIndex(second, 9);
         served.addAll(reads.take(5));
@@ -103,9 +103,9 @@ class PendingReadsTest {
     @Test
     void whatIsGivenBackIsWhatWasLastAskedForUnderThatName() {
         ask();
-        long lost = reads.issue(10);
+        long lost = reads.issueBatch(10);
         ask();
-        long other = reads.issue(20);
+        long other = reads.issueBatch(20);
         long again = reads.retry(11, 30);
         assertThat(reads.drop(lost)).as("a newer question is under way").isEmpty();
         assertThat(reads.drop(again)).isEqualTo(asked.subList(0, 1));
@@ -118,9 +118,9 @@ class PendingReadsTest {
     @Test
     void allThatWaitsTooLongIsAskedForUnderOneName() {
         ask();
-        reads.issue(10);
+        reads.issueBatch(10);
         ask();
-        reads.issue(20);
+        reads.issueBatch(20);
         long again = reads.retry(21, 30);
         assertThat(reads.drop(again)).isEqualTo(asked);
         assertThat(reads.isEmpty()).isTrue();
@@ -130,7 +130,7 @@ class PendingReadsTest {
     @Test
     void aQuestionThatWasAnsweredIsNotAskedAgain() {
         ask();
-        reads.onIndex(reads.issue(0), 50);
+        reads.onIndex(reads.issueBatch(0), 50);
         assertThat(reads.retry(1_000, 1_000)).isZero();
         assertThat(reads.hasUnissued()).isFalse();
     }
@@ -138,16 +138,16 @@ class PendingReadsTest {
     @Test
     void whatIsServedDroppedOrLateWaitsNoMore() {
         ask();
-        long id = reads.issue(0);
+        long id = reads.issueBatch(0);
         reads.onIndex(id, 1);
         served.addAll(reads.take(1));
         assertThat(reads.count()).as("served").isZero();
         ask();
         ask();
-        assertThat(reads.drop(reads.issue(0))).hasSize(2);
+        assertThat(reads.drop(reads.issueBatch(0))).hasSize(2);
         assertThat(reads.count()).as("given back").isZero();
         reads.add(new ReadRequest(1, "query", 5));
-        reads.issue(0);
+        reads.issueBatch(0);
         reads.add(new ReadRequest(1, "query", 5));
         ask();
         reads.expire(5, served);

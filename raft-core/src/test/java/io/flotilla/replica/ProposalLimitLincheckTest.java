@@ -24,7 +24,7 @@ public class ProposalLimitLincheckTest {
     /** Asks for some. */
     @Operation
     public boolean admit(@Param(name = "thread") int thread, @Param(name = "bytes") int bytes) {
-        boolean admitted = limit.admit(bytes);
+        boolean admitted = limit.tryAcquire(bytes);
         held[thread] += admitted ? bytes : 0;
         return admitted;
     }

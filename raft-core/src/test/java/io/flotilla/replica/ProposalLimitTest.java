@@ -14,9 +14,9 @@ class ProposalLimitTest {
 
     @Test
     void borrowsWholePortionsAndGivesThemBackWhenNothingIsUnderWay() {
-        assertThat(limit.admit(1)).isTrue();
+        assertThat(limit.tryAcquire(1)).isTrue();
         assertThat(memory.reservedBytes()).isEqualTo(PORTION_BYTES);
-        assertThat(limit.admit(PORTION_BYTES)).isTrue();
+        assertThat(limit.tryAcquire(PORTION_BYTES)).isTrue();
         assertThat(memory.reservedBytes()).isEqualTo(2 * PORTION_BYTES);
         limit.release(PORTION_BYTES);
         assertThat(memory.reservedBytes()).as("near what is used, it is kept").isEqualTo(2 * PORTION_BYTES);
@@ -26,15 +26,15 @@ class ProposalLimitTest {
 
     @Test
     void givesBackWhatIsFarMoreThanItNeeds() {
-        assertThat(limit.admit(3 * PORTION_BYTES)).isTrue();
+        assertThat(limit.tryAcquire(3 * PORTION_BYTES)).isTrue();
         limit.release(3 * PORTION_BYTES - 1);
         assertThat(memory.reservedBytes()).isEqualTo(PORTION_BYTES);
     }
 
     @Test
     void refusesWhatIsBeyondItsOwnLimitAndCountsNothing() {
-        assertThat(limit.admit(3 * PORTION_BYTES)).isTrue();
-        assertThat(limit.admit(1)).isFalse();
+        assertThat(limit.tryAcquire(3 * PORTION_BYTES)).isTrue();
+        assertThat(limit.tryAcquire(1)).isFalse();
         assertThat(limit.bytes()).isEqualTo(3 * PORTION_BYTES);
         assertThat(limit.borrowedBytes()).isEqualTo(3 * PORTION_BYTES);
     }
@@ -42,19 +42,19 @@ class ProposalLimitTest {
     @Test
     void refusesWhatTheHostHasNotAndCountsNothing() {
         ProposalLimit other = new ProposalLimit(3 * PORTION_BYTES, memory);
-        assertThat(other.admit(3 * PORTION_BYTES)).isTrue();
-        assertThat(limit.admit(PORTION_BYTES + 1)).isFalse();
+        assertThat(other.tryAcquire(3 * PORTION_BYTES)).isTrue();
+        assertThat(limit.tryAcquire(PORTION_BYTES + 1)).isFalse();
         assertThat(limit.bytes()).isZero();
-        assertThat(limit.admit(PORTION_BYTES)).isTrue();
+        assertThat(limit.tryAcquire(PORTION_BYTES)).isTrue();
         assertThat(memory.reservedBytes()).isEqualTo(4 * PORTION_BYTES);
     }
 
     @Test
     void whoIsRetiredAdmitsNothingAndHoldsNothing() {
-        assertThat(limit.admit(10)).isTrue();
+        assertThat(limit.tryAcquire(10)).isTrue();
         limit.retire();
         assertThat(memory.reservedBytes()).isZero();
-        assertThat(limit.admit(1)).isFalse();
+        assertThat(limit.tryAcquire(1)).isFalse();
         limit.release(10);
         assertThat(limit.bytes()).isZero();
         assertThat(memory.reservedBytes()).isZero();
@@ -64,15 +64,15 @@ class ProposalLimitTest {
     void theDefaultBudgetIsEnoughForAProposalInEachOfVeryManyGroups() {
         MemoryBudget host = new MemoryBudget(EngineConfig.DEFAULT.maxBytesInMemory());
         for (int group = 0; group < 100_000; group++) {
-            assertThat(new ProposalLimit(1 << 20, host).admit(100)).isTrue();
+            assertThat(new ProposalLimit(1 << 20, host).tryAcquire(100)).isTrue();
         }
     }
 
     @Test
     void aLimitBeyondAnyMemoryIsTaken() {
         ProposalLimit wide = new ProposalLimit(Long.MAX_VALUE, new MemoryBudget(Long.MAX_VALUE));
-        assertThat(wide.admit(1L << 35)).isTrue();
+        assertThat(wide.tryAcquire(1L << 35)).isTrue();
         assertThat(wide.borrowedBytes()).isEqualTo(1L << 35);
-        assertThat(wide.admit(1)).isFalse();
+        assertThat(wide.tryAcquire(1)).isFalse();
     }
 }

@@ -13,16 +13,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits how many replicas of a step worker hold an election or check their peers at the same time. The next one is
- * admitted when another has finished, so the rate follows the speed of the hosts. Owned by the worker.
+ * Limits how many replicas of a step worker hold an election or check their peers at the same time. A queued replica
+ * gets a slot when another replica has finished, so the rate follows the speed of the hosts. Owned by the worker.
  *
  * <p>A group without a quorum never finishes, and holds its slot for a whole election timeout. So there are two more
- * queues, each with as many slots of its own: one for groups whose quorum is on lost hosts, and one for other elections
- * that have failed before. Liveness: a replica takes a regular slot once per lost leader or returning host, so the
- * regular queues drain. The other two are first in, first out, and each slot is freed within an election timeout.
+ * queues, each with its own equally large set of slots: one for groups whose quorum is on lost hosts, and one for other
+ * elections that have failed before. Liveness: a replica takes a regular slot once per lost leader or returning host,
+ * so the regular queues drain. The two retry queues are first in, first out, and each slot is freed within an election
+ * timeout.
  */
 final class ElectionPacer {
-    /** The longest that {@link #later} waits for peers that are making progress, in election timeouts. */
+    /** The longest that replicas in {@link #later} wait while peers are winning elections, in election timeouts. */
     private static final int MAX_DEFERRAL = 60;
 
     private record Admitted(Replica replica, boolean election, long untilNs) {
@@ -46,7 +47,7 @@ final class ElectionPacer {
     private final List<Admitted> admitted = new ArrayList<>();
     private final int maxUrgent;
     /**
-     * Admitted elections that requests are waiting for. These have separate slots and no queue: a refused request
+     * Running elections that requests are waiting for. These have separate slots and no queue: a refused request
      * retries.
      */
     private final List<Admitted> urgent = new ArrayList<>();
@@ -55,7 +56,10 @@ final class ElectionPacer {
     private final ArrayDeque<Replica> later = new ArrayDeque<>();
     private final RetryQueue failed = new RetryQueue();
     private final RetryQueue unreachable = new RetryQueue();
-    /** When a peer last won an election as its group's first candidate; null if no peer has. */
+    /**
+     * When a peer last won an election as its group's first candidate (the voter chosen to campaign first); null if no
+     * peer has.
+     */
     private @Nullable Long peerProgressNs;
     /** When {@link #later} was last empty. */
     private long laterSinceNs;
@@ -70,20 +74,23 @@ final class ElectionPacer {
         return !first.isEmpty() || !later.isEmpty() || !failed.waiting.isEmpty() || !unreachable.waiting.isEmpty();
     }
 
-    /** Admits an election now, if a slot is free and no other replica is queued. */
-    boolean tryAdmit(Replica replica, long nowNs) {
+    /** Gives the replica an election slot now, if one is free and no other replica is queued. */
+    boolean tryAcquireSlot(Replica replica, long nowNs) {
         RetryQueue retry = retryQueueOf(replica);
         List<Admitted> slots = retry == null ? admitted : retry.slots;
         boolean othersWait = retry == null ? !first.isEmpty() || !later.isEmpty() : !retry.waiting.isEmpty();
         if (othersWait || slots.size() >= maxAdmitted) {
             return false;
         }
-        occupy(slots, replica, true, nowNs);
+        occupySlot(slots, replica, true, nowNs);
         return true;
     }
 
-    /** Admits an election that requests are waiting for, unless {@code maxUrgent} such elections are in progress. */
-    boolean tryAdmitUrgent(Replica replica, long nowNs) {
+    /**
+     * Gives a slot to an election that requests are waiting for, unless {@code maxUrgent} such elections are in
+     * progress.
+     */
+    boolean tryAcquireUrgentSlot(Replica replica, long nowNs) {
         if (urgent.size() >= maxUrgent) {
             return false;
         }
@@ -107,7 +114,7 @@ final class ElectionPacer {
     }
 
     /** A copy of the retry queues. */
-    List<Replica> retries() {
+    List<Replica> queuedRetries() {
         List<Replica> all = new ArrayList<>(failed.waiting);
         all.addAll(unreachable.waiting);
         return all;
@@ -122,27 +129,28 @@ final class ElectionPacer {
      * Passes queued replicas to {@code wake} while slots are free. Replicas that no longer need to be woken are
      * dropped.
      *
-     * @param backlogNs postpones the expiry of slots, as it postpones the timeouts of their elections
+     * @param backlogNs how long to postpone the expiry of slots; election timeouts are postponed by the same time
      */
-    void admit(long nowNs, long backlogNs, Consumer<Replica> wake) {
+    void wakeQueued(long nowNs, long backlogNs, Consumer<Replica> wake) {
         urgent.removeIf(each -> each.isOver(nowNs - backlogNs));
         admitted.removeIf(each -> each.isOver(nowNs - backlogNs));
         while (admitted.size() < maxAdmitted
                 && (!first.isEmpty() || (!later.isEmpty() && isDue(later.element(), nowNs)))) {
             boolean goesFirst = !first.isEmpty();
             Replica replica = goesFirst ? first.remove() : later.remove();
-            RetryQueue retry = retryQueueOf(replica); // a host may have been lost while it waited
+            // A member's host may have been lost while the replica was queued.
+            RetryQueue retry = retryQueueOf(replica);
             if (retry != null) {
                 retry.waiting.add(replica);
             } else {
                 start(admitted, replica, goesFirst, nowNs, wake);
             }
         }
-        admit(failed, nowNs, backlogNs, wake);
-        admit(unreachable, nowNs, backlogNs, wake);
+        wakeRetries(failed, nowNs, backlogNs, wake);
+        wakeRetries(unreachable, nowNs, backlogNs, wake);
     }
 
-    private void admit(RetryQueue retry, long nowNs, long backlogNs, Consumer<Replica> wake) {
+    private void wakeRetries(RetryQueue retry, long nowNs, long backlogNs, Consumer<Replica> wake) {
         retry.slots.removeIf(each -> each.isOver(nowNs - backlogNs));
         while (retry.slots.size() < maxAdmitted && !retry.waiting.isEmpty()) {
             Replica replica = retry.waiting.iterator().next();
@@ -158,13 +166,13 @@ final class ElectionPacer {
                 || state.phase == SleepState.Phase.UNSURE
                 || (goesFirst && isAwakeWithoutElection(replica))) {
             wake.accept(replica);
-            occupy(slots, replica, replica.raft().leaderId() == 0, nowNs);
+            occupySlot(slots, replica, replica.raft().leaderId() == 0, nowNs);
         }
     }
 
     /**
-     * Whether the replica is awake, but has seen neither a leader nor a candidate. A first candidate in this state is
-     * still admitted: it may have been woken by the pre-vote of a peer that cannot win.
+     * Whether the replica is awake, but has seen neither a leader nor a candidate. A first candidate in this state
+     * still gets a slot: it may have been woken by the pre-vote of a peer that cannot win.
      */
     private static boolean isAwakeWithoutElection(Replica replica) {
         return replica.isActive()
@@ -173,7 +181,7 @@ final class ElectionPacer {
                 && replica.raft().leaderId() == 0;
     }
 
-    private static void occupy(List<Admitted> slots, Replica replica, boolean election, long nowNs) {
+    private static void occupySlot(List<Admitted> slots, Replica replica, boolean election, long nowNs) {
         replica.sleep().triedElection |= election;
         slots.add(new Admitted(replica, election, nowNs + replica.electionTimeoutNs()));
     }
@@ -187,7 +195,7 @@ final class ElectionPacer {
     }
 
     /**
-     * Whether a replica in {@link #later} may be admitted. A parked replica waits while the first candidates on other
+     * Whether a replica in {@link #later} may get a slot. A parked replica waits while the first candidates on other
      * hosts are winning elections: competing with them would repeat their work, and move most leaders to the fastest
      * host.
      */

@@ -12,23 +12,28 @@ import io.flotilla.replica.SleepState.Phase;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Suspends replicas until the {@link ElectionPacer} admits them, and decides which go first. Owned by the step worker. */
+/**
+ * Suspends replicas until the {@link ElectionPacer} has slots for them, and decides which go first. Owned by the step
+ * worker.
+ */
 record ElectionScheduler(
         ElectionPacer pacer, ActiveReplicas groups, Timers timers, PeerIncarnations peers, HostPulses pulses) {
 
-    /** Suspends a replica that has no leader until its election is admitted. */
+    /** Suspends a leaderless replica until the pacer lets it start an election. */
     void park(Replica replica) {
         groups.input(replica, new LocalInput.LeaderLost());
         groups.suspend(replica, Phase.PARKED);
         for (Member member : replica.raft().membership().members().values()) {
             if (!peers.isOwn(member.hostId()) && !peers.lacksFeature(member.hostId(), Handshake.HIBERNATION)) {
-                pulses.expect(member.hostId(), timers.protocolNowNs());
+                pulses.expectPulsesFrom(member.hostId(), timers.protocolNowNs());
             }
         }
         pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());
     }
 
-    /** Queues a sleeping replica to check its peers. Does nothing in other phases. */
+    /**
+     * Queues a sleeping replica so that it wakes and checks its peers. Does nothing unless its phase is {@code ASLEEP}.
+     */
     void queueToWake(Replica replica) {
         if (replica.sleep().phase == Phase.ASLEEP) {
             replica.sleep().phase = Phase.UNSURE;
@@ -39,9 +44,9 @@ record ElectionScheduler(
         }
     }
 
-    /** Requeues the failed elections of groups with a member on a host that has returned, as if they had not failed. */
+    /** Called when a host has returned. Requeues the failed elections of its groups as if they had not failed. */
     void retrySooner(String host) {
-        for (Replica replica : pacer.retries()) {
+        for (Replica replica : pacer.queuedRetries()) {
             if (replica.memberOn(host) != 0) {
                 replica.sleep().triedElection = false;
                 pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());

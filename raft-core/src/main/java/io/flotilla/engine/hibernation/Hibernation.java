@@ -30,8 +30,8 @@ import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the idle groups of a step worker to sleep, and wakes them. Owned by that worker. The safety argument is in {@link
- * io.flotilla.raft.Suspension}.
+ * Puts the idle groups of a step worker to sleep, and wakes them. Owned by that worker. The safety argument is in
+ * {@link io.flotilla.raft.Suspension}.
  *
  * <p>Replicas that support each other ({@link SupportAgreements}) fall asleep on their own, and any request or message
  * wakes them. If a member's host lacks the support feature, an idle leader adds a sleep offer to its heartbeats
@@ -39,16 +39,16 @@ import org.jspecify.annotations.Nullable;
  * leader repeats its heartbeats, and any other awake replica repeats its pre-votes.
  *
  * <p>Convergence. A sleeping replica has no contact with its group, so both kinds of agreement end with a notice, as
- * described there. A leader that sleeps without a member sends it one too. The sleeper then wakes, and stays awake until it
- * agrees with a leader again.
+ * described in {@link SupportAgreements}. A leader that sleeps without a member's agreement also sends that member a
+ * notice. The notified replica then wakes, and stays awake until it agrees with a leader again.
  */
 public final class Hibernation implements SleepPolicy {
-    /** Election timeouts without a request after which a group sleeps. */
+    /** A group sleeps after this many election timeouts without a request. */
     private static final int IDLE_TIMEOUTS = 3;
-    /** With more awake replicas than this, a leader that has had no request skips the {@link #IDLE_TIMEOUTS} wait. */
-    private static final int CROWD = 1024;
+    /** If more replicas than this are awake, a leader that has had no requests may sleep at once. */
+    private static final int EAGER_SLEEP_THRESHOLD = 1024;
 
-    /** A leader's standing offer, which it repeats with each heartbeat, and the hosts that have yet to accept it. */
+    /** A leader's pending sleep offer, repeated with each heartbeat, and the hosts that have yet to accept it. */
     private record Offer(long id, long index, List<Long> partners, List<String> missing) {}
 
     private final boolean enabled;
@@ -65,7 +65,7 @@ public final class Hibernation implements SleepPolicy {
     private final Long2ObjectHashMap<Offer> offers = new Long2ObjectHashMap<>();
     private long nextOfferId;
 
-    /** @param seed a random number that tells this worker from all others, and from its earlier runs */
+    /** @param seed a random number that distinguishes this worker from all others, and from its earlier runs */
     public Hibernation(
             EngineConfig config,
             InternalLimits limits,
@@ -117,7 +117,8 @@ public final class Hibernation implements SleepPolicy {
             trySleep(replica);
         } else if (replica.raft().commitIndex() < replica.raft().lastIndex()
                 && timers.protocolNowNs() - support.leaderHeardNs() >= IDLE_TIMEOUTS * replica.electionTimeoutNs()) {
-            agreements.askForHeartbeats(replica); // the commit index may have been lost
+            // The message with the commit index may have been lost.
+            agreements.askForHeartbeats(replica);
         } else if (hasIdleTimePassed(replica)) {
             groups.process();
             if (isSettled(replica) && allHostsHibernate(replica)) {
@@ -139,11 +140,12 @@ public final class Hibernation implements SleepPolicy {
         SleepState state = leader.sleep();
         Offer offer = offers.remove(leader.key().groupId());
         if (!enabled
-                || !(hasIdleTimePassed(leader) || (!state.used && (groups.count() > CROWD || pacer.hasBacklog())))) {
+                || !(hasIdleTimePassed(leader)
+                        || (!state.used && (groups.awakeCount() > EAGER_SLEEP_THRESHOLD || pacer.hasBacklog())))) {
             return;
         }
         List<Long> partners = partnersOf(leader);
-        // Sleeping without a member that is only slow would make that member start an election.
+        // If the leader slept without the agreement of a merely slow member, that member would start an election.
         if (partners == null || !allHostsHibernate(leader) || losses.hasSlowMember(leader, partners)) {
             return;
         }
@@ -162,7 +164,7 @@ public final class Hibernation implements SleepPolicy {
         if (offer == null || offer.index != leader.raft().lastIndex() || !offer.partners.equals(partners)) {
             offer = new Offer(nextOfferId++, leader.raft().lastIndex(), partners, new ArrayList<>(hosts));
         }
-        SupportAgreements.agree(leader, "");
+        SupportAgreements.recordAgreement(leader, "");
         offers.put(leader.key().groupId(), offer);
         for (String host : hosts) {
             send(leader, host, Sleep.Step.OFFER, offer.id);
@@ -188,7 +190,8 @@ public final class Hibernation implements SleepPolicy {
     }
 
     private @Nullable List<Long> partnersOf(Replica leader) {
-        // With a witness, the leader waits out a lost member, so that its status reports the single copy.
+        // In a group with a witness, the leader stays awake while a member is lost, so that its status reports that
+        // only one copy of the data is left.
         boolean waits = !leader.raft().membership().witnesses().isEmpty();
         return isIdle(leader)
                 ? leader.raft()
@@ -197,7 +200,7 @@ public final class Hibernation implements SleepPolicy {
                 : null;
     }
 
-    /** Handles an offer, an acceptance or a request to wake. */
+    /** Handles a sleep offer, the acceptance of an offer, or a request to wake. */
     public void onSleep(Sleep message, String host) {
         Replica replica = groups.find(message.groupId(), message.groupUid());
         if (!enabled || replica == null || replica.failure() != null) {
@@ -209,7 +212,8 @@ public final class Hibernation implements SleepPolicy {
             groups.touch(replica);
             return;
         }
-        groups.process(); // the heartbeat that came with this message
+        // First process the heartbeat that came with this message.
+        groups.process();
         RaftNode raft = replica.raft();
         if (!pulses.isCurrent(host, message.epoch())
                 || !replica.sleep().isAwake()
@@ -225,7 +229,7 @@ public final class Hibernation implements SleepPolicy {
         } else if (host.equals(leaderHost(replica))
                 && isIdle(replica)
                 && raft.suspension().isSettled()) {
-            SupportAgreements.agree(replica, host);
+            SupportAgreements.recordAgreement(replica, host);
             groups.suspend(replica, Phase.ASLEEP);
             send(replica, host, Sleep.Step.ACCEPT, message.requestId());
         }
@@ -238,8 +242,8 @@ public final class Hibernation implements SleepPolicy {
         offers.remove(leader.key().groupId());
         groups.process();
         if (offer.partners.equals(partnersOf(leader))) {
-            // Notify the members that are not partners: a member that seems to be down may be asleep with an older
-            // log.
+            // Notify the members that are not part of the sleep agreement: a member that seems to be down may be asleep
+            // with an older log.
             agreements.notifyMembers(leader, offer.partners);
             groups.suspend(leader, Phase.ASLEEP);
         }
@@ -278,7 +282,7 @@ public final class Hibernation implements SleepPolicy {
      * @return false if the replica stays parked, because too many such elections are in progress
      */
     public boolean onRequest(Replica replica) {
-        if (replica.sleep().phase == Phase.PARKED && !pacer.tryAdmitUrgent(replica, timers.protocolNowNs())) {
+        if (replica.sleep().phase == Phase.PARKED && !pacer.tryAcquireUrgentSlot(replica, timers.protocolNowNs())) {
             return false;
         }
         if (!replica.sleep().isAwake()) {
@@ -298,7 +302,7 @@ public final class Hibernation implements SleepPolicy {
             if (message instanceof Message.MatchedByAll && isFromLeader(replica, message)) {
                 replica.onMessage(message, timers.protocolNowNs());
                 if (!replica.isIdle()) {
-                    groups.touch(replica); // to compact its log
+                    groups.touch(replica); // so that the replica compacts its log
                 }
                 return false;
             }
@@ -330,7 +334,7 @@ public final class Hibernation implements SleepPolicy {
                 && message.term() == replica.raft().term();
     }
 
-    /** Ends the support between this replica and the sender of a pre-vote, which evidently has no leader. */
+    /** Ends the support agreement with the sender of a pre-vote, because the sender evidently has no leader. */
     private void onPreVote(Replica replica, Message.PreVote preVote) {
         RaftNode raft = replica.raft();
         agreements.useHeartbeats(replica, replica.hostOf(preVote.from()));
@@ -340,7 +344,7 @@ public final class Hibernation implements SleepPolicy {
         if (preVote.from() == raft.leaderId()) {
             groups.input(replica, new LocalInput.LeaderLost());
         } else if (preVote.lastTerm() < raft.term() || preVote.lastIndex() < raft.membershipIndex()) {
-            // The sender's membership may lack the leader, so it cannot wake the leader itself.
+            // The sender's membership may lack the leader, in which case the sender cannot wake the leader itself.
             send(replica, leaderHost(replica), Sleep.Step.WAKE, 0);
         }
     }
@@ -350,9 +354,10 @@ public final class Hibernation implements SleepPolicy {
             boolean unsure = replica.sleep().phase == Phase.UNSURE;
             groups.resume(replica);
             if (message instanceof Message.PreVote) {
-                groups.input(replica, new LocalInput.LeaderLost()); // the leader has restarted or stepped down
+                // A PreVote from our leader means that it has restarted or stepped down.
+                groups.input(replica, new LocalInput.LeaderLost());
             } else if (unsure && !replica.raft().support().reliesOnPulses()) {
-                // The leader may have seen no lapse, and then sends no heartbeats unless it is asked.
+                // If the leader has seen no gap in the pulses, it sends no heartbeats until it is asked.
                 send(replica, leaderHost(replica), Sleep.Step.WAKE, 0);
             }
         } else {
@@ -360,8 +365,7 @@ public final class Hibernation implements SleepPolicy {
         }
         if (message instanceof Message.PreVote preVote
                 && replica.raft().suspension().isBetterCandidate(preVote)) {
-            // Campaign too: the sender's pacer has admitted an election for this group, but the sender is unlikely to
-            // win.
+            // Campaign too: the sender's pacer has allowed an election for the group, but the sender will likely lose.
             groups.input(replica, new LocalInput.ElectionDue());
         }
     }
@@ -375,7 +379,8 @@ public final class Hibernation implements SleepPolicy {
         } else if (pulses.isLost(leaderHost)) {
             groups.input(replica, new LocalInput.LeaderLost());
         } else if (!leaderHost.isEmpty()) {
-            send(replica, leaderHost, Sleep.Step.WAKE, 0); // or this replica would time out on a healthy leader
+            // Wake the leader; otherwise this replica would time out although the leader is healthy.
+            send(replica, leaderHost, Sleep.Step.WAKE, 0);
             replica.sleep().awaitsLeader = true;
         }
     }
@@ -409,14 +414,15 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onLeadership(Replica replica) {
-        onGone(replica); // the next leader may be unable to reach a replica that relies on the former leader
+        // End all agreements: the next leader may be unable to reach a replica that relies on the former leader.
+        onGone(replica);
         replica.sleep().triedElection &= replica.raft().leaderId() == 0;
     }
 
     // ---- liveness of hosts ------------------------------------------------------------------------------------------
 
     public void onPulse(HostMessage.Pulse pulse, String host) {
-        boolean returned = !pulses.isHeard(host);
+        boolean returned = !pulses.isAlive(host);
         Lapse lapse = pulses.onPulse(host, pulse, timers.protocolNowNs());
         if (lapse != null) {
             queueRecheck(lapse);
@@ -443,7 +449,7 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onUnanswered(Replica leader) {
-        losses.suspect(leader);
+        losses.suspectMostOverdueMember(leader);
     }
 
     /**
@@ -464,13 +470,13 @@ public final class Hibernation implements SleepPolicy {
         }
     }
 
-    /** The time from which {@link #beat} has work; {@code Long.MAX_VALUE} for never. */
+    /** The time from which {@link #onHeartbeatInterval} has work; {@code Long.MAX_VALUE} for never. */
     public long nextBeatNs() {
         return losses.needsEchoes() ? timers.nowNs() : pulses.nextDeadlineNs(timers);
     }
 
-    /** Called at most once per heartbeat interval. A host with a stalled log store goes silent, so its groups wake. */
-    public void beat(boolean storeStalled) {
+    /** Called at most once per interval. A host with a stalled log store sends no pulses, so its groups wake. */
+    public void onHeartbeatInterval(boolean storeStalled) {
         agreements.setPaused(storeStalled);
         if (!storeStalled) {
             pulses.sendPulses(timers.nowNs(), timers.heartbeatPeriodNs());
@@ -478,7 +484,7 @@ public final class Hibernation implements SleepPolicy {
         for (Lapse lapse : pulses.expire(timers.protocolNowNs() - timers.backlogNs())) {
             queueRecheck(lapse);
         }
-        losses.beat();
+        losses.sendEchoes();
     }
 
     private void queueRecheck(Lapse lapse) {
@@ -486,9 +492,12 @@ public final class Hibernation implements SleepPolicy {
         lapses.add(lapse);
     }
 
-    /** Continues to apply lapses of pulses. Returns the amount of work done; unless that is 0, more may be left. */
+    /**
+     * Applies pending lapses (gaps in a peer's pulses) to the next batch of replicas. Returns the batch size; if it is
+     * not 0, more work may remain.
+     */
     public int applyLapses() {
-        return lapses.run();
+        return lapses.applyNextBatch();
     }
 
     /** Whether {@link #applyLapses} has work left. */
@@ -497,7 +506,8 @@ public final class Hibernation implements SleepPolicy {
     }
 
     /**
-     * Ends the replica's support if it depends on the lapsed pulses, and queues the replica to wake if it is asleep.
+     * Ends the replica's support agreements that depend on the interrupted pulses, and queues the replica to wake if it
+     * is asleep.
      */
     private void applyLapse(Replica replica, Lapse lapse) {
         if (groups.areManyAwake() && replica.sleep().isAwake()) {
@@ -513,16 +523,17 @@ public final class Hibernation implements SleepPolicy {
                 && !replica.raft().support().reliesOnPulses()
                 && pulses.isLost(lapse.host())
                 && lapse.host().equals(leaderHost(replica))
-                && admitElection(replica)) {
+                && tryAcquireElectionSlot(replica)) {
             groups.input(replica, new LocalInput.LeaderLost());
             groups.input(replica, new LocalInput.ElectionDue());
         }
     }
 
     /**
-     * Puts a replica to sleep before its idle time is over, so that it renews its support when the pacer admits it. If
-     * thousands renewed at once, their heartbeats would time out in the queues, and the resulting elections would keep
-     * the queues long. A leader with a member on an older release stays awake, because that member needs heartbeats.
+     * Puts a replica to sleep before its idle time is over, so that it renews its support agreements only when the
+     * pacer gives it a slot. If thousands renewed at once, their heartbeats would time out in the queues, and the
+     * resulting elections would keep the queues long. A leader with a member on an older release stays awake, because
+     * that member needs heartbeats.
      */
     private void sleepIfSettled(Replica replica, Lapse lapse) {
         groups.process();
@@ -553,13 +564,13 @@ public final class Hibernation implements SleepPolicy {
     }
 
     @Override
-    public boolean admitElection(Replica replica) {
+    public boolean tryAcquireElectionSlot(Replica replica) {
         if (!replica.sleep().isAwake()) {
             return false;
         }
         long nowNs = timers.protocolNowNs();
-        if ((replica.sleep().used && !hasIdleTimePassed(replica) && pacer.tryAdmitUrgent(replica, nowNs))
-                || pacer.tryAdmit(replica, nowNs)) {
+        if ((replica.sleep().used && !hasIdleTimePassed(replica) && pacer.tryAcquireUrgentSlot(replica, nowNs))
+                || pacer.tryAcquireSlot(replica, nowNs)) {
             return true;
         }
         scheduler.park(replica);
@@ -570,13 +581,13 @@ public final class Hibernation implements SleepPolicy {
         return replica.raft().suspension().hasQuorumWithout(member -> pulses.isLost(replica.hostOf(member)));
     }
 
-    /** Whether replicas are queued, so that {@link #admitQueued} must be called soon. */
+    /** Whether replicas are queued, so that {@link #wakeQueued} must be called soon. */
     public boolean hasBacklog() {
         return pacer.hasBacklog();
     }
 
-    public void admitQueued() {
-        pacer.admit(timers.protocolNowNs(), timers.backlogNs(), replica -> {
+    public void wakeQueued() {
+        pacer.wakeQueued(timers.protocolNowNs(), timers.backlogNs(), replica -> {
             if (replica.sleep().phase != Phase.UNSURE || scheduler.campaignsFirst(replica)) {
                 wakeAndElect(replica);
             } else {

@@ -11,14 +11,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Liveness between hosts, in place of the heartbeats of groups. Owned by one step worker.
+ * Tracks the liveness of hosts with pulses: per-worker heartbeats that replace per-group heartbeats. Owned by one step
+ * worker.
  *
  * <p>Each worker sends its peers three pulses per timeout, which is the shortest election timeout of its replicas. The
- * pulse carries the timeout, because the receiver's own groups may use other ones.
+ * pulse carries the timeout, because the receiver's own groups may use other timeouts.
  *
  * <p>When a replica stops, its worker sends a notice and raises its epoch. A receiver that sees an unexpected epoch has
- * missed a notice, or the sender has restarted; it then checks every group that relies on that host. So no message needs
- * to be reliable.
+ * missed a notice, or the sender has restarted; it then checks every group that relies on that host. So no message
+ * needs to be reliable.
  */
 final class HostPulses {
     private static final int PULSES_PER_TIMEOUT = 3;
@@ -26,8 +27,8 @@ final class HostPulses {
     private static final int ANY_WORKER = -1;
 
     /**
-     * The pulses of a peer's worker have stopped, or have shown that a notice was missed. {@code heardNs} is the time
-     * of the last pulse before the gap.
+     * A gap in the pulses of a peer's worker: they have stopped, or have shown that a notice was missed.
+     * {@code heardNs} is the time of the last pulse before the gap.
      */
     record Lapse(String host, int worker, long heardNs) {}
 
@@ -41,7 +42,7 @@ final class HostPulses {
     private static final class Peer {
         final Map<Integer, Source> sources = new TreeMap<>();
         long sentEpoch;
-        /** When the next pulse to this peer is due; null for at once. */
+        /** When the next pulse to this peer is due; null if it is due now. */
         @Nullable
         Long pulseAtNs;
 
@@ -66,7 +67,7 @@ final class HostPulses {
         this.outbound = outbound;
     }
 
-    /** Lowers this worker's timeout to that of a new replica. */
+    /** Lowers this worker's pulse timeout to a new replica's election timeout, if that is shorter. */
     void limitTimeout(int electionTimeoutMs) {
         if (timeoutMs == 0 || electionTimeoutMs < timeoutMs) {
             timeoutMs = electionTimeoutMs;
@@ -98,7 +99,7 @@ final class HostPulses {
      * Starts to exchange pulses with a host. The host counts as lost unless a pulse arrives within this worker's
      * timeout.
      */
-    void expect(String host, long nowNs) {
+    void expectPulsesFrom(String host, long nowNs) {
         Peer peer = peer(host);
         if (peer.sources.isEmpty() && !peer.lost) {
             Source placeholder = new Source();
@@ -121,8 +122,8 @@ final class HostPulses {
         return worker;
     }
 
-    /** Whether a pulse of that host has arrived, and the host has not been lost since. */
-    boolean isHeard(String host) {
+    /** Whether a pulse from that host has arrived, and the host has not been lost since. */
+    boolean isAlive(String host) {
         Peer peer = peers.get(host);
         return peer != null && !peer.lost && !peer.sources.isEmpty() && !peer.sources.containsKey(ANY_WORKER);
     }

@@ -10,8 +10,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies each lapse of a peer's pulses to all replicas, a limited number per iteration. One long iteration would delay this
- * worker's own pulses, and so pass the lapse on to the other hosts. Owned by the step worker.
+ * Applies each lapse (gap) in a peer's pulses to all replicas, a limited number per iteration. One long iteration would
+ * delay this worker's own pulses, and so cause a lapse on the other hosts. Owned by the step worker.
  */
 final class LapseQueue {
     private final ActiveReplicas groups;
@@ -35,7 +35,7 @@ final class LapseQueue {
             waiting.add(lapse);
         }
         if (current == null) {
-            run();
+            applyNextBatch();
         }
     }
 
@@ -44,15 +44,15 @@ final class LapseQueue {
     }
 
     /**
-     * Applies lapses to the next batch of replicas, and returns the size of the batch. Unless that is 0, more may be
-     * left.
+     * Applies lapses to the next batch of replicas, and returns the size of the batch. If the size is not 0, more work
+     * may remain.
      */
-    int run() {
+    int applyNextBatch() {
         int count = 0;
         while (count < replicasPerIteration) {
             if (current != null && remaining.hasNext()) {
                 Replica replica = remaining.next();
-                if (groups.isHere(replica)) {
+                if (groups.contains(replica)) {
                     action.accept(replica, current);
                 }
                 count++;

@@ -16,17 +16,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a lost message from a long queue, for members that get no heartbeats. Owned by the step worker.
+ * Distinguishes lost messages from delayed ones, for members that get no heartbeats. Owned by the step worker.
  *
- * <p>While a leader waits for an answer from a host, the worker sends that host one {@link Echo} per heartbeat interval,
- * for all groups together. The echo passes through the same queues as entries, and its reply waits for the log store as
- * acknowledgements do. So a message that is unanswered when a later echo has returned was lost. If no echo returns for an
- * election timeout, the host counts as unresponsive. In both cases the leader ends the support and repairs with heartbeats.
+ * <p>While a leader waits for an answer from a host, the worker sends that host one {@link Echo} per heartbeat
+ * interval, for all groups together. The echo passes through the same queues as entries, and its reply waits for the
+ * log store as acknowledgements do. So a message that is unanswered when a later echo has returned was lost. If no echo
+ * returns for an election timeout, the host counts as unresponsive. In both cases the leader ends the support agreement
+ * and falls back to heartbeats.
  *
  * <p>That timeout grows with the measured round-trip time, because replies that wait in a long queue arrive in bursts.
  */
 public final class LossDetector {
-    /** Bounds the replies that wait for a stalled log store. */
+    /** The maximum number of echo replies that may wait for a stalled log store. */
     private static final int MAX_WAITING_REPLIES = 1024;
 
     /** The timeout for a slow host is extended by at most this many election timeouts. */
@@ -39,7 +40,7 @@ public final class LossDetector {
         final ArrayDeque<Suspect> suspects = new ArrayDeque<>();
         /** When an echo last returned. */
         long repliedNs = Long.MIN_VALUE;
-        /** How long that echo took. */
+        /** The round-trip time of the last echo that returned. */
         long roundTripNs;
         /**
          * A leader that waits to learn whether its heartbeat was lost; null if no leader has asked in this interval.
@@ -47,7 +48,7 @@ public final class LossDetector {
         @Nullable
         Replica waitingLeader;
 
-        /** Whether an echo that was sent after that time has returned. */
+        /** Whether an echo that was sent after {@code timeNs} has returned. */
         boolean hasEchoedSince(long timeNs) {
             return repliedNs - roundTripNs > timeNs;
         }
@@ -77,8 +78,8 @@ public final class LossDetector {
         return false;
     }
 
-    /** Suspects the member that has owed the leader an answer for longest. */
-    void suspect(Replica leader) {
+    /** Starts to check for message loss to the member whose response the leader has awaited longest. */
+    void suspectMostOverdueMember(Replica leader) {
         Support support = leader.raft().support();
         long sinceNs = leader.raft().unansweredSinceNs();
         for (long member : leader.raft().membership().members().keySet()) {
@@ -108,11 +109,11 @@ public final class LossDetector {
     }
 
     /** Sends the echoes of one heartbeat interval. */
-    void beat() {
+    void sendEchoes() {
         long nowNs = timers.protocolNowNs();
         peers.forEach((host, peer) -> {
             while (!peer.suspects.isEmpty() && isAnsweredOrTimedOut(peer.suspects.element(), peer, nowNs)) {
-                resolve(peer.suspects.remove());
+                resolveSuspect(peer.suspects.remove());
             }
             Replica leader = peer.suspects.isEmpty() ? peer.waitingLeader : peer.suspects.element().leader;
             peer.waitingLeader = null;
@@ -129,7 +130,10 @@ public final class LossDetector {
         return !isUnanswered(suspect) || nowNs - timers.backlogNs() - waitingSinceNs >= timeoutNs;
     }
 
-    /** Whether a member other than {@code except} is on a host whose latest echo returned recently, but slowly. */
+    /**
+     * Whether some member not in {@code except} is on a slow host: one whose last echo returned recently, but took at
+     * least half an election timeout.
+     */
     boolean hasSlowMember(Replica leader, List<Long> except) {
         long timeoutNs = leader.electionTimeoutNs();
         for (Map.Entry<String, Peer> each : peers.entrySet()) {
@@ -159,7 +163,7 @@ public final class LossDetector {
             peer.repliedNs = timers.protocolNowNs();
             peer.roundTripNs = Math.max(0, peer.repliedNs - echo.requestId());
             while (!peer.suspects.isEmpty() && peer.suspects.element().suspectedNs <= echo.requestId()) {
-                resolve(peer.suspects.remove());
+                resolveSuspect(peer.suspects.remove());
             }
         }
     }
@@ -167,14 +171,14 @@ public final class LossDetector {
     private void reply(Echo echo, String host) {
         if (waitingReplies < MAX_WAITING_REPLIES) {
             waitingReplies++;
-            writes.afterAll(() -> {
+            writes.whenAllDurable(() -> {
                 waitingReplies--;
                 outbound.send(host, new Echo(echo.requestId(), echo.groupId(), true));
             });
         }
     }
 
-    private void resolve(Suspect suspect) {
+    private void resolveSuspect(Suspect suspect) {
         Replica leader = suspect.leader;
         leader.setListed(WorkList.SUSPECTED_LOSS, false);
         if (isUnanswered(suspect)) {

@@ -19,8 +19,8 @@ import io.flotilla.replica.SleepState;
 import java.util.List;
 
 /**
- * Makes and ends the agreements by which a leader and a member rely on {@link HostPulses} in place of heartbeats. Owned by
- * the step worker. The safety argument is in {@link Support}.
+ * Makes and ends the agreements by which a leader and a member rely on {@link HostPulses} in place of heartbeats. Owned
+ * by the step worker. The safety argument is in {@link Support}.
  *
  * <p>Liveness argument. Raft needs three things from heartbeats, and each has a replacement.
  *
@@ -29,16 +29,16 @@ import java.util.List;
  *       current epoch of the leader's worker. From that offer on, the leader sends a notice when it steps down, stops,
  *       fails or commits a new membership. The follower then gets the notice, or a later pulse with an unexpected
  *       epoch, or no pulse for a timeout. In each case its election timer runs again.
- *   <li>A leader must notice that it has lost its quorum. The same holds with the roles reversed, from the acceptance on. A
- *       member whose pulses arrive while its answers do not is found by {@link LossDetector}. The quorum check runs again
- *       as soon as the remaining supporters are no quorum.
- *   <li>Lost messages must be repeated. A member that is not supporting, or not being streamed to, gets heartbeat rounds,
- *       and paced rounds are first in, first out. A supporting member that owes an answer is watched by {@link
- *       LossDetector}. One that owes none has the whole log; if it still lacks the commit index after three election
- *       timeouts, it asks for heartbeats until it has it.
+ * <li>A leader must notice that it has lost its quorum. The same holds with the roles reversed, from the acceptance on.
+ * A member whose pulses arrive while its answers do not is found by {@link LossDetector}. The quorum check runs again
+ * as soon as the remaining supporters no longer form a quorum.
+ * <li>Lost messages must be repeated. A member that is not supporting, or not being streamed to, gets heartbeat rounds,
+ * and paced rounds are first in, first out. A supporting member that owes an answer is watched by {@link LossDetector}.
+ * A member that owes no answer has the whole log; if it still lacks the commit index after three election timeouts, it
+ * asks for heartbeats until that index arrives.
  * </ol>
  *
- * <p>If only one side believes in the agreement, the other one makes itself heard: the leader by heartbeats and a new offer,
+ * <p>If only one side believes in the agreement, the other side corrects it: the leader by heartbeats and a new offer,
  * the follower by a withdrawal, and at its election timeout by a notice.
  */
 final class SupportAgreements {
@@ -67,7 +67,7 @@ final class SupportAgreements {
         this.pulses = pulses;
     }
 
-    /** Whether replicas on that host may use support. True for a host that has never connected. */
+    /** Whether replicas on that host may make support agreements. True for a host that has never connected. */
     boolean isPossibleWith(String host) {
         return enabled && !peers.lacksFeature(host, Handshake.SUPPORT);
     }
@@ -81,7 +81,7 @@ final class SupportAgreements {
         return true;
     }
 
-    // ---- making them ------------------------------------------------------------------------------------------------
+    // ---- making agreements ------------------------------------------------------------------------------------------
 
     /** Offers support to the members that answer, and paces the heartbeats to those that do not. */
     void onHeartbeat(Replica leader) {
@@ -93,7 +93,8 @@ final class SupportAgreements {
             }
             if (!isPossibleWith(member.hostId())) {
                 if (liveness != Liveness.HEARTBEATS) {
-                    setLiveness(leader, id, Liveness.HEARTBEATS); // its host has been downgraded
+                    // The member's host has been downgraded to a release without support agreements.
+                    setLiveness(leader, id, Liveness.HEARTBEATS);
                 }
             } else if (pulses.isLost(member.hostId())) {
                 setLiveness(leader, id, Liveness.LOST);
@@ -103,9 +104,9 @@ final class SupportAgreements {
                     && !paused
                     && !leader.raft().isTransferring()
                     && leader.raft().isMembershipSettled()) {
-                // Offer only once the membership is settled: its commit must notify the members of the previous
-                // membership.
-                agree(leader, "");
+                // Offer only once the membership is settled: the commit of a membership change must notify the members
+                // of the previous membership.
+                recordAgreement(leader, "");
                 send(leader, member.hostId(), Step.OFFER);
             }
         });
@@ -134,13 +135,13 @@ final class SupportAgreements {
             raft.support().relyOnPulses();
             replica.sleep().leaderWorker = (short) message.worker();
             replica.sleep().awaitsLeader = false;
-            agree(replica, host);
+            recordAgreement(replica, host);
             send(replica, host, Step.ACCEPT);
         }
     }
 
     /** Records that other members may now rely on the replica's pulses. {@code leaderHost} is empty for a leader. */
-    static void agree(Replica replica, String leaderHost) {
+    static void recordAgreement(Replica replica, String leaderHost) {
         replica.sleep().agreedIn = replica.raft().membership();
         replica.sleep().agreedWith = leaderHost;
     }
@@ -158,17 +159,17 @@ final class SupportAgreements {
                         pulses.epochFor(host)));
     }
 
-    // ---- the other side ends them -----------------------------------------------------------------------------------
+    // ---- agreements ended by the other side -------------------------------------------------------------------------
 
     /** Handles a notice: the group's replica on that host has ended its agreements. */
     void onNotice(Replica replica, String host) {
         useHeartbeats(replica, host);
         if (host.equals(replica.sleep().agreedWith)) {
-            stopRelying(replica, timers.protocolNowNs());
+            stopRelyingOnPulses(replica, timers.protocolNowNs());
         }
     }
 
-    /** Whether the replica has an agreement that rests on the pulses that have lapsed. */
+    /** Whether the replica has an agreement that depends on the interrupted pulses. */
     boolean reliesOn(Replica replica, Lapse lapse) {
         Support support = replica.raft().support();
         return support.reliesOnPulses()
@@ -176,13 +177,16 @@ final class SupportAgreements {
                 : support.liveness(replica.memberOn(lapse.host())) == Liveness.PULSES;
     }
 
-    /** Returns false if the lapse does not concern the replica, because it relies on another worker. */
+    /**
+     * Returns false if the lapse does not concern the replica, because the replica relies on the pulses of another
+     * worker.
+     */
     boolean onLapse(Replica replica, Lapse lapse) {
         Support support = replica.raft().support();
         if (support.reliesOnPulses()) {
             boolean concerned = reliesOn(replica, lapse);
             if (concerned) {
-                stopRelying(replica, lapse.heardNs());
+                stopRelyingOnPulses(replica, lapse.heardNs());
             }
             return concerned;
         }
@@ -199,7 +203,7 @@ final class SupportAgreements {
      * Restarts the election timer of a follower, and asks its leader for heartbeats. A sleeping follower asks when it
      * wakes.
      */
-    void stopRelying(Replica follower, long heardNs) {
+    void stopRelyingOnPulses(Replica follower, long heardNs) {
         if (follower.raft().support().reliesOnPulses()) {
             follower.raft().support().stopRelying(heardNs);
             if (follower.sleep().isAwake()) {
@@ -230,7 +234,7 @@ final class SupportAgreements {
         }
     }
 
-    // ---- this side ends them ----------------------------------------------------------------------------------------
+    // ---- agreements ended by this side ------------------------------------------------------------------------------
 
     /**
      * Pauses support while the log store is stalled and no pulses are sent. The leaders fall back to heartbeats, so
@@ -252,7 +256,10 @@ final class SupportAgreements {
         }
     }
 
-    /** Ends all agreements of a replica. A member that was just removed is notified too, since it gets no more heartbeats. */
+    /**
+     * Ends all agreements of a replica. A member that was just removed is notified too, since it gets no more
+     * heartbeats.
+     */
     void withdraw(Replica replica) {
         SleepState state = replica.sleep();
         if (state.agreedIn == null) {

@@ -27,21 +27,21 @@ import org.slf4j.LoggerFactory;
  *   placed      from the placement configuration
  * </pre>
  *
- * <p>A new address passed to {@link #setConfiguredAddresses} replaces the first three. A host is dialled only if it is configured, is a member
- * of a local group, or has connected since this host was opened. Other stored addresses are unused until then. The
- * transport is notified only of changes. Thread safe.
+ * <p>A new address passed to {@link #setConfiguredAddresses} replaces the first three. A host is dialled only if it is
+ * configured, is a member of a local group, or has connected since this host was opened. Other stored addresses are
+ * unused until then. The transport is notified only of changes. Thread safe.
  */
 public final class AddressBook {
     private static final Logger LOG = LoggerFactory.getLogger(AddressBook.class);
     private static final String KEY_PREFIX = "learned-address/";
 
     /**
-     * The most hosts that are dialled back without being configured or members. Without TLS, a peer can claim any
-     * name.
+     * The maximum number of hosts to dial back that are neither configured nor members. Without TLS, a peer can claim
+     * any name.
      */
     static final int MAX_UNKNOWN_HOSTS = 1_024;
 
-    /** @param opening the opening of the peer's store in which it advertised the address; 0 if unknown */
+    /** @param opening the run number of the peer's log store when the peer advertised this address; 0 if unknown */
     private record Advertised(String address, long store, long opening) {}
 
     private final String ownHostId;
@@ -55,7 +55,7 @@ public final class AddressBook {
     private TreeMap<String, String> members = new TreeMap<>();
     private TreeMap<String, Advertised> advertised = new TreeMap<>();
     private final TreeSet<String> connected = new TreeSet<>();
-    /** The hosts for which an ignored address was logged. */
+    /** The hosts for which a warning about an ignored address has been logged. */
     private final TreeSet<String> ignoredHosts = new TreeSet<>();
 
     private @Nullable Membership lastMembership;
@@ -86,7 +86,7 @@ public final class AddressBook {
                 }
             }
         });
-        published = all();
+        published = addressesByHost();
         transport.setAllAddresses(published);
     }
 
@@ -96,7 +96,7 @@ public final class AddressBook {
     }
 
     /** The address that this host advertises; empty for none. Call after the transport has started to listen. */
-    public String own() {
+    public String ownAddress() {
         String address = ownAddress;
         if (address.endsWith(":0")) {
             address = transport.localAddress();
@@ -109,8 +109,8 @@ public final class AddressBook {
     public synchronized SortedMap<String, String> addresses() {
         SortedMap<String, String> first = new TreeMap<>();
         published.forEach((host, addresses) -> first.put(host, addresses.get(0)));
-        if (!own().isEmpty()) {
-            first.put(ownHostId, own());
+        if (!ownAddress().isEmpty()) {
+            first.put(ownHostId, ownAddress());
         }
         return first;
     }
@@ -154,7 +154,7 @@ public final class AddressBook {
                 continue;
             }
             String before = members.get(host);
-            String address = usable(host, member.address());
+            String address = usableOrEmpty(host, member.address());
             if (before == null || !(address.isEmpty() || address.equals(before))) {
                 members.put(host, address);
                 changed = true;
@@ -165,12 +165,12 @@ public final class AddressBook {
         }
     }
 
-    /** Takes the hosts of the placement configuration, so that each can route requests to all others. */
+    /** Adds the hosts of the placement configuration, so that every host can route requests to all others. */
     public synchronized void onPlacement(Map<String, String> hosts) {
         placed.clear();
         hosts.forEach((host, address) -> {
             if (!host.equals(ownHostId)) {
-                placed.put(host, usable(host, address));
+                placed.put(host, usableOrEmpty(host, address));
             }
         });
         publishLearned();
@@ -185,10 +185,10 @@ public final class AddressBook {
         }
         boolean first = connected.add(host);
         Advertised before = advertised.get(host);
-        boolean changed = learn(host, remote);
+        boolean changed = storeAdvertised(host, remote);
         if (changed && before != null) {
-            // The host has moved. A connection to its old address may look alive for long, so that address is removed
-            // once to close it.
+            // The host has moved. A connection to its old address may look alive for a long time, so briefly withdraw
+            // that address to close the connection.
             SortedMap<String, List<String>> between = new TreeMap<>(published);
             between.put(host, List.of(remote.address()));
             transport.setAllAddresses(between);
@@ -200,13 +200,14 @@ public final class AddressBook {
     }
 
     /** Stores the advertised address, and returns whether it has changed. */
-    private boolean learn(String host, Handshake remote) {
-        String address = usable(host, remote.address());
+    private boolean storeAdvertised(String host, Handshake remote) {
+        String address = usableOrEmpty(host, remote.address());
         Advertised before = advertised.get(host);
         long store = remote.storeIncarnation();
         long opening = remote.store().opening();
         if (address.isEmpty() || (before != null && before.store == store && opening < before.opening)) {
-            return false; // unusable, or a late handshake of an earlier process
+            // The address is unusable, or comes from a delayed handshake of the peer's previous process.
+            return false;
         }
         advertised.put(host, new Advertised(address, store, opening));
         return before == null || !before.address.equals(address);
@@ -220,11 +221,11 @@ public final class AddressBook {
     }
 
     /** The address if it is usable; otherwise empty. */
-    private String usable(String host, String address) {
+    private String usableOrEmpty(String host, String address) {
         if (address.isEmpty()) {
             return "";
         }
-        String problem = address.equals(own()) ? "it is this host's own address" : problem(address);
+        String problem = address.equals(ownAddress()) ? "it is this host's own address" : problem(address);
         if (problem != null) {
             warnOnce(host, problem);
             return "";
@@ -252,7 +253,7 @@ public final class AddressBook {
     }
 
     private void publish() {
-        SortedMap<String, List<String>> next = all();
+        SortedMap<String, List<String>> next = addressesByHost();
         if (next.equals(published)) {
             return;
         }
@@ -270,7 +271,7 @@ public final class AddressBook {
         published = next;
     }
 
-    private SortedMap<String, List<String>> all() {
+    private SortedMap<String, List<String>> addressesByHost() {
         TreeSet<String> hosts = new TreeSet<>(configured.keySet());
         hosts.addAll(members.keySet());
         hosts.addAll(connected);

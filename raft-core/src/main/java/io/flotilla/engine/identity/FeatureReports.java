@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
  * The newest known feature bits of each host, from its own handshake or from a peer's report. A leader needs a report
  * if a member is down, and has not connected to the leader since it was upgraded. Thread safe.
  *
- * <p>Safety: every report goes back to a handshake of that host, and names the opening of the store in which it was
- * made. It replaces only the knowledge of an earlier opening, so an old report cannot hide a downgrade that this host
- * has seen.
+ * <p>Safety: every report originates in a handshake of that host, and names the opening (run) of the log store during
+ * that handshake. A report replaces only information from an earlier opening, so an old report cannot hide a downgrade
+ * that this host has seen.
  */
 public final class FeatureReports {
     private static final String PREFIX = "reported-features/";
 
     private final Map<String, PeerFeatures> byHost = new TreeMap<>();
-    /** The hosts whose entry comes from a report, and so has a record of its own. */
+    /** The hosts whose features come from a peer's report. Each has a separate metadata record. */
     private final Set<String> reported = new TreeSet<>();
 
     /** Loads the persisted reports, which are newer than the persisted handshakes. */
@@ -38,7 +38,7 @@ public final class FeatureReports {
                 reported.add(report.hostId());
             }
         });
-        features.forEach((host, bits) -> put(host, seen.seen(host), bits));
+        features.forEach((host, bits) -> put(host, seen.lastSeenPosition(host), bits));
     }
 
     /**
@@ -73,7 +73,7 @@ public final class FeatureReports {
         return known == null ? 0 : known.features();
     }
 
-    /** What this host knows, in host id order. */
+    /** The known features of all hosts, in host id order. */
     public synchronized List<PeerFeatures> all() {
         return List.copyOf(byHost.values());
     }

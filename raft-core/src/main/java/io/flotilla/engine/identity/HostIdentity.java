@@ -117,7 +117,7 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
     public static boolean hasJoined(Map<String, byte[]> records) {
         byte[] bytes = records.get(RecordKeys.joinedKey());
         if (bytes != null) {
-            decode(RecordKeys.joinedKey(), bytes, StoredRecord.PinRecord.class); // reports corruption
+            decode(RecordKeys.joinedKey(), bytes, StoredRecord.PinRecord.class); // decoded only to detect corruption
         }
         return bytes != null;
     }

@@ -17,14 +17,16 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which store counts as an initial member whose host was wiped before the group was created. Thread safe.
+ * Records which log store represents an initial member if the member's host was wiped before the group was created.
+ * Thread safe.
  *
- * <p>An initial membership names no stores, so a member normally counts with the first store that this host has seen for its host. If the host is known to have another store when the local replica is created, the replica is bound to that one
- * instead, permanently. Only such groups have an entry here. An entry for this host itself means that the other initial
- * members have accepted its store.
+ * <p>An initial membership names no stores, so a member normally is represented by the first store that this host has
+ * seen for its host. If the host is known to have another store when the local replica is created, the replica is bound
+ * to that store instead, permanently. Only such groups have an entry here. An entry for this host itself means that the
+ * other initial members have accepted its store.
  */
 public final class InitialStores {
-    /** By group id, then host id. An inner map is never changed once it is in here. */
+    /** The bound store incarnations, by group id and then host id. The inner maps are never modified. */
     private final Map<Long, Map<String, Long>> byGroup = new ConcurrentSkipListMap<>();
 
     void restore(Map<String, byte[]> records) {
@@ -49,8 +51,8 @@ public final class InitialStores {
     }
 
     /**
-     * Binds each initial member whose host is known to have been wiped to that host's latest store. Returns the record
-     * to write with the new replica's first entry; null if no member is bound.
+     * If an initial member's host is known to have been wiped, binds the member to that host's latest store. Returns
+     * the record to write with the new replica's first entry; null if no member is bound.
      */
     public @Nullable RecordWrite bind(GroupRecord group, KnownStores known) {
         Map<String, Long> stores = new TreeMap<>();
@@ -64,17 +66,18 @@ public final class InitialStores {
     }
 
     /** Records that the other initial members have accepted this host's store, and returns the record to write. */
-    public RecordWrite accept(long groupId, long groupUid, Membership initial, String ownHostId, long ownStore) {
+    public RecordWrite recordAcceptance(
+            long groupId, long groupUid, Membership initial, String ownHostId, long ownStore) {
         Map<String, Long> stores = new TreeMap<>(of(groupId));
         stores.put(ownHostId, ownStore);
         return put(groupId, groupUid, initial, stores);
     }
 
     /**
-     * Remembers the store from which an initial member is active, for a local replica that joined later. This is not
-     * persisted.
+     * Remembers, in memory only, the store on which an initial member is active. Used if the local replica joined the
+     * group later.
      */
-    public void learn(long groupId, String hostId, long store) {
+    public void rememberActiveStore(long groupId, String hostId, long store) {
         Map<String, Long> stores = new TreeMap<>(of(groupId));
         stores.putIfAbsent(hostId, store);
         byGroup.put(groupId, stores);
@@ -85,7 +88,7 @@ public final class InitialStores {
         byGroup.remove(groupId);
     }
 
-    /** Returns {@code known} with the group's bound stores in place of the first ones. */
+    /** Returns {@code known} with the group's bound stores in place of the hosts' first stores. */
     public KnownStores applyTo(KnownStores known, long groupId) {
         Map<String, Long> bound = of(groupId);
         if (bound.isEmpty()) {

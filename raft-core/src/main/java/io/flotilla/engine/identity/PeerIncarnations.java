@@ -35,12 +35,12 @@ public final class PeerIncarnations {
 
     /** The peers on a release without membership changes and snapshot transfer. */
     private final Set<String> older = new TreeSet<>();
-    /** The feature bits of each host's last handshake, also from before a restart. */
+    /** The feature bits of each host's last handshake, including handshakes from before this host restarted. */
     private final Map<String, Long> featuresByHost = new TreeMap<>();
 
-    /** Hosts that have pinned any store of this host, possibly one from before a wipe. */
+    /** The peers that have persisted any store incarnation of this host, possibly from before this host was wiped. */
     private final Set<String> knownBy = new TreeSet<>();
-    /** The hosts that have pinned a store that this host had before a wipe. */
+    /** The peers that have persisted a store incarnation from before this host was wiped. */
     private final Set<String> knowFormerStore = new TreeSet<>();
 
     private final PeerLoads loads = new PeerLoads();
@@ -71,7 +71,7 @@ public final class PeerIncarnations {
         stores = null;
     }
 
-    /** Whether that is this host's store incarnation. */
+    /** Whether {@code incarnation} is this host's store incarnation. */
     public boolean isOwn(long incarnation) {
         return incarnation == ownIncarnation;
     }
@@ -81,7 +81,7 @@ public final class PeerIncarnations {
     }
 
     /** The store incarnation in a host's latest handshake; 0 if it has never connected. */
-    public synchronized long latest(String hostId) {
+    public synchronized long latestStoreOf(String hostId) {
         Long store = latest.get(hostId);
         if (store == null) {
             store = pinned.get(hostId);
@@ -90,7 +90,7 @@ public final class PeerIncarnations {
     }
 
     /** Whether {@code incarnation} is the first store that this host has seen for that peer. */
-    public synchronized boolean isFirst(String hostId, long incarnation) {
+    public synchronized boolean isFirstStore(String hostId, long incarnation) {
         Long durable = pinned.get(hostId);
         return durable != null && durable == incarnation;
     }
@@ -100,8 +100,8 @@ public final class PeerIncarnations {
         return allPeersSupportSnapshotTransfer;
     }
 
-    /** The peers that have connected since the start with a release without membership changes. */
-    synchronized Set<String> older() {
+    /** The peers that have connected since this host started, and whose release lacks membership changes. */
+    synchronized Set<String> olderReleasePeers() {
         return new TreeSet<>(older);
     }
 
@@ -122,7 +122,7 @@ public final class PeerIncarnations {
         return isOwn(hostId) ? GroupFeatures.known() : featuresByHost.getOrDefault(hostId, 0L);
     }
 
-    /** As {@link #featuresOf}, but also from what peers have reported about the host. */
+    /** As {@link #featuresOf}, but includes what peers have reported about the host. */
     public long reportedFeaturesOf(String hostId) {
         return isOwn(hostId) ? GroupFeatures.known() : reports.featuresOf(hostId);
     }
@@ -131,14 +131,14 @@ public final class PeerIncarnations {
         return reports;
     }
 
-    /** Loads the rest of what was known before a restart. Call after the pins and features are restored. */
+    /** Loads the remaining persisted state. Call after the store incarnations and features are restored. */
     synchronized void restore(SortedMap<String, byte[]> records) {
         SeenStores seen = new SeenStores(records);
         reports.restore(records, featuresByHost, seen);
         initialStores.restore(records);
         for (String host : pinned.keySet()) {
-            if (seen.seen(host).isKnown()) {
-                latest.put(host, seen.seen(host).store());
+            if (seen.lastSeenPosition(host).isKnown()) {
+                latest.put(host, seen.lastSeenPosition(host).store());
             }
         }
         stores = null;
@@ -149,9 +149,9 @@ public final class PeerIncarnations {
     }
 
     /**
-     * The store incarnations that a replica may record in its membership. The result omits the hosts that lack the
-     * group's features, so that they are never invited, and the {@link #unconfirmedHosts}. Call on the thread that owns
-     * {@code raft}.
+     * The store incarnations that a replica may record in its membership. The result omits the
+     * {@link #unconfirmedHosts}. It also omits hosts that lack the group's features, so that they are never invited.
+     * Call on the thread that owns {@code raft}.
      */
     public KnownStores storesFor(RaftNode raft, Membership membership) {
         long required = membership.features().supported();
@@ -173,7 +173,7 @@ public final class PeerIncarnations {
         for (String host : unconfirmedHosts(
                 raft, membership, initialStores.applyTo(unbound, raft.key().groupId()))) {
             if (initialStores.storeOf(raft.key().groupId(), host) != 0) {
-                last.put(host, latest(host));
+                last.put(host, latestStoreOf(host));
                 first.put(host, 0L);
             }
         }
@@ -207,7 +207,10 @@ public final class PeerIncarnations {
         return hosts;
     }
 
-    /** Whether this host can tell which store counts as the member. If not, only the member's host can report it lost. */
+    /**
+     * Whether this host can tell which store represents the member. If not, only the member's host can report the
+     * member as lost.
+     */
     public boolean knowsStoreOf(long groupId, Membership membership, Member member) {
         return member.storeIncarnation() != 0
                 || !hasRecordedStores(membership)
@@ -249,7 +252,7 @@ public final class PeerIncarnations {
     }
 
     /** The store incarnation of a peer that is persisted or being persisted; null before its first handshake. */
-    public synchronized @Nullable Long known(String hostId) {
+    public synchronized @Nullable Long pinnedOrPendingStore(String hostId) {
         Long durable = pinned.get(hostId);
         return durable != null ? durable : pending.get(hostId);
     }
@@ -259,7 +262,7 @@ public final class PeerIncarnations {
         return !pinned.containsKey(hostId) && pending.putIfAbsent(hostId, incarnation) == null;
     }
 
-    /** A peer's store incarnation is now durable. */
+    /** Called when a peer's store incarnation is now durable. */
     public synchronized void onPinDurable(String hostId, long incarnation) {
         pending.remove(hostId);
         pinned.put(hostId, incarnation);
@@ -289,17 +292,23 @@ public final class PeerIncarnations {
         }
     }
 
-    /** The hosts that have pinned a store that this host had before a wipe, and so will never pin the present one. */
-    public synchronized Set<String> knowFormerStore() {
+    /**
+     * The peers that have persisted a store incarnation from before this host was wiped. They will never persist the
+     * current incarnation.
+     */
+    public synchronized Set<String> hostsPinningFormerStore() {
         return new TreeSet<>(knowFormerStore);
     }
 
-    /** Whether a host accepts requests from this one. It drops them until it has pinned some store of this host. */
+    /**
+     * Whether a peer accepts requests from this host. A peer drops them until it has persisted some store incarnation
+     * of this host.
+     */
     public synchronized boolean acceptsRequests(String hostId) {
         return knownBy.contains(hostId) || pinnedBy.containsKey(hostId);
     }
 
-    /** A peer's report that it has persisted this host's store incarnation is now durable here. */
+    /** Called once this host has durably recorded that the peer has persisted this host's store incarnation. */
     public synchronized void onPinnedByDurable(String hostId, long incarnation) {
         if (incarnation == ownIncarnation) {
             pinnedBy.put(hostId, incarnation);
@@ -307,7 +316,7 @@ public final class PeerIncarnations {
     }
 
     /** Those of {@code hosts} that have not yet persisted this host's store incarnation. */
-    public synchronized List<String> missing(List<String> hosts) {
+    public synchronized List<String> hostsYetToPin(List<String> hosts) {
         return hosts.stream().filter(host -> !pinnedBy.containsKey(host)).toList();
     }
 }

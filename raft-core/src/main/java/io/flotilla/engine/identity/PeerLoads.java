@@ -5,7 +5,7 @@ import java.util.TreeMap;
 
 /** What other hosts have recently announced about their leaderships. Thread safe. */
 public final class PeerLoads {
-    /** Hosts repeat their announcements at least once a second, so an older one is out of date. */
+    /** How long an announcement stays valid. Hosts repeat their announcements at least once a second. */
     private static final long EXPIRES_NS = 3_000_000_000L;
 
     private record Count(int leaders, long atNs) {}

@@ -14,12 +14,15 @@ public record Peers(PeerIncarnations incarnations, AddressBook addresses, Transp
         return incarnations.storesFor(raft, membership).at(addresses.addresses());
     }
 
-    /** Returns a connected host, or one of {@code members}, whose release lacks membership changes; null if none. */
+    /**
+     * Returns a host whose release lacks membership changes, among the connected hosts and {@code members}; null if
+     * there is none.
+     */
     public @Nullable String olderHost(Set<String> members) {
         if (incarnations.allPeersSupportSnapshotTransfer()) {
             return null;
         }
-        for (String host : incarnations.older()) {
+        for (String host : incarnations.olderReleasePeers()) {
             Transport.ConnectionInfo connection = transport.connections().get(host);
             if (members.contains(host) || (connection != null && connection.connected())) {
                 return host;

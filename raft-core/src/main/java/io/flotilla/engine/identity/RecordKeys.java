@@ -24,7 +24,7 @@ public final class RecordKeys {
         return PIN_PREFIX + hostId;
     }
 
-    /** Key of the record that a peer has persisted this host's store incarnation. */
+    /** Key of the record stating that a peer has persisted this host's store incarnation. */
     public static String pinnedByKey(String hostId) {
         return PINNED_BY_PREFIX + hostId;
     }
@@ -94,7 +94,7 @@ public final class RecordKeys {
         return INITIAL_STORES_PREFIX + groupId;
     }
 
-    /** Key of the record that peers have accepted this store as a new member, or in place of a lost store. */
+    /** Key of the record stating that peers have accepted this store as a new member, or in place of a lost store. */
     public static String joinedKey() {
         return "joined";
     }

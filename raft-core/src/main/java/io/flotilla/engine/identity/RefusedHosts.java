@@ -6,7 +6,7 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The hosts that are refused because they connect with another store than before. Thread safe. */
+/** The hosts that are refused because they connect with a different store incarnation than before. Thread safe. */
 public final class RefusedHosts {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedHosts.class);
     /**

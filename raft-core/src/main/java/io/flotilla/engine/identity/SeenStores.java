@@ -11,20 +11,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last observed position of each peer's store. A peer's messages are trusted only after the current opening of its
- * store is persisted here, so that this host still knows of that opening if the peer is rolled back. Thread safe.
+ * The last observed position of each peer's store. A peer's messages are trusted only after the current opening (run)
+ * of its store is persisted here, so that this host still knows of that opening if the peer is rolled back. Thread
+ * safe.
  */
 public final class SeenStores {
     private static final String PREFIX = "seen/";
 
     private static final class Peer {
-        /** The position in its latest handshake; unknown if its release sends none. */
+        /** The store position in the peer's latest handshake; unknown if the peer's release sends none. */
         StorePoint handshakePosition = StorePoint.NONE;
-        /** The newest position that it has reported. */
+        /** The newest position that the peer has reported. */
         StorePoint latest = StorePoint.NONE;
         /** The newest position that is persisted here. */
         StorePoint persisted = StorePoint.NONE;
-        /** The position that is being persisted with another commit. */
+        /** The position that is being persisted as part of an unrelated commit. */
         @Nullable
         StorePoint writing;
     }
@@ -43,15 +44,15 @@ public final class SeenStores {
         }
     }
 
-    /** The last position seen of that host's store; unknown if there is none. */
-    public synchronized StorePoint seen(String hostId) {
+    /** The last position that this host has seen for the peer's store; unknown if there is none. */
+    public synchronized StorePoint lastSeenPosition(String hostId) {
         Peer peer = peers.get(hostId);
         return peer == null ? StorePoint.NONE : peer.latest;
     }
 
     /**
      * Records the position in a handshake. An earlier position of the same store is kept until the peer has checked it
-     * against its own history, which {@link #onPositionReport} shows.
+     * against its own history. A call of {@link #onPositionReport} confirms that check.
      *
      * @return true if the store is new to this host, and {@code point} must be persisted
      */
@@ -64,8 +65,8 @@ public final class SeenStores {
     /**
      * Records the position that a peer reports after it has passed the rollback check.
      *
-     * @return true if this is a new opening, and {@code point} must be persisted now; other changes join a later
-     *     commit
+     * @return true if this is a new run of the peer's store, and {@code point} must be persisted now; other changes
+     *     join a later commit
      */
     public synchronized boolean onPositionReport(String hostId, StorePoint point) {
         Peer peer = peer(hostId);
@@ -80,11 +81,11 @@ public final class SeenStores {
     }
 
     /** The write that persists a peer's position. */
-    public static RecordWrite record(String hostId, StorePoint point) {
+    public static RecordWrite positionWrite(String hostId, StorePoint point) {
         return new RecordWrite(PREFIX + hostId, RecordCodec.encode(new SeenRecord(hostId, point)));
     }
 
-    /** A new opening of the peer's store is persisted. */
+    /** Called when a new run of the peer's store has been recorded durably. */
     public synchronized void onRecorded(String hostId, StorePoint point) {
         peer(hostId).persisted = point;
     }
@@ -98,19 +99,19 @@ public final class SeenStores {
     }
 
     /**
-     * Adds a record for each peer whose position has advanced within a persisted opening. Call {@link #onSaved} once
-     * the records are durable.
+     * Adds a record for each peer whose position has advanced within an already recorded run of its store. Call
+     * {@link #onSaved} once the records are durable.
      */
     public synchronized void addTo(List<RecordWrite> records) {
         peers.forEach((hostId, peer) -> {
             if (peer.latest.isSameOpening(peer.persisted) && !peer.latest.equals(peer.persisted)) {
                 peer.writing = peer.latest;
-                records.add(record(hostId, peer.latest));
+                records.add(positionWrite(hostId, peer.latest));
             }
         });
     }
 
-    /** The records from the last {@link #addTo} are durable. */
+    /** Called when the records from the last {@link #addTo} are durable. */
     public synchronized void onSaved() {
         for (Peer peer : peers.values()) {
             StorePoint written = peer.writing;

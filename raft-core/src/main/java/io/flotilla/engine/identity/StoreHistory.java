@@ -10,17 +10,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Records each opening of this host's store and its commit count. Every position that a peer has seen is in this
+ * Records each opening (run) of this host's store and its commit count. Every position that a peer has seen is in this
  * history, unless the store was rolled back or a copy ran elsewhere. Commits are counted here rather than by the store,
- * because the count must survive restarts and only metadata records are kept by every store. Thread safe.
+ * because the count must survive restarts and metadata records are the only place for it that every store
+ * implementation offers. Thread safe.
  */
 public final class StoreHistory {
-    /** The number of openings that are kept. Positions in older ones are trusted. */
+    /** The number of openings (runs of the store) to keep. Positions in older openings are trusted. */
     static final int MAX_OPENINGS = 4_096;
 
     private static final String PREFIX = "opening/";
 
-    /** The last position of each earlier opening, by its number. */
+    /** The last position of each earlier opening, by opening number. */
     private final TreeMap<Long, StorePoint> earlier = new TreeMap<>();
 
     /** The first position of the current opening. */
@@ -30,7 +31,7 @@ public final class StoreHistory {
     private volatile StorePoint position = StorePoint.NONE;
 
     /**
-     * Begins a new opening.
+     * Begins a new opening (run) of the log store.
      *
      * @param store the store incarnation
      */
@@ -48,14 +49,14 @@ public final class StoreHistory {
     }
 
     /** The position of the current opening after its first commit. */
-    public StorePoint beginning() {
+    public StorePoint firstPosition() {
         return beginning;
     }
 
     /** The batch that persists the current opening, and deletes the oldest ones. */
     public WriteBatch firstCommit() {
         WriteBatch batch = new WriteBatch();
-        batch.records().add(record(beginning));
+        batch.records().add(positionWrite(beginning));
         for (long old :
                 earlier.headMap(beginning.opening() - MAX_OPENINGS, true).keySet()) {
             batch.records().add(new RecordWrite(PREFIX + old, null));
@@ -64,11 +65,11 @@ public final class StoreHistory {
     }
 
     /** The write that persists a position of the current opening. */
-    public static RecordWrite record(StorePoint point) {
+    public static RecordWrite positionWrite(StorePoint point) {
         return new RecordWrite(PREFIX + point.opening(), RecordCodec.encode(new OpeningRecord(point)));
     }
 
-    /** A position of the current opening is persisted. */
+    /** Called when a position of the current opening is persisted. */
     public synchronized void onRecorded(StorePoint point) {
         if (point.commits() > position.commits()) {
             position = point;

@@ -20,7 +20,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class BootstrapConflicts {
     private static final Logger LOG = LoggerFactory.getLogger(BootstrapConflicts.class);
-    /** The least time between two notices. The members of a conflicting group send many messages a second. */
+    /**
+     * The minimum time between two conflict reports. The members of a conflicting group send many messages a second.
+     */
     private static final long NOTICE_INTERVAL_NS = 100_000_000;
 
     private final ActiveReplicas groups;
@@ -40,7 +42,7 @@ public final class BootstrapConflicts {
         this.nextNs = timers.nowNs();
     }
 
-    /** A peer has sent a message for a group incarnation that has no replica here. */
+    /** Called when a peer has sent a message for a group incarnation that has no replica here. */
     public void onUnknownGroupMessage(Message message, String fromHost) {
         ReplicaHandle ours = find(message.groupId());
         if (ours != null && ours.groupUid() != message.groupUid() && timers.nowNs() - nextNs >= 0) {
@@ -49,7 +51,7 @@ public final class BootstrapConflicts {
         }
     }
 
-    /** A peer reports a different group with the same id. */
+    /** Called when a peer reports a different group with the same id. */
     public void onConflict(HostMessage.BootstrapConflict other, String fromHost) {
         ReplicaHandle ours = find(other.groupId());
         if (ours == null || ours.groupUid() == other.groupUid()) {
@@ -76,11 +78,11 @@ public final class BootstrapConflicts {
         }
     }
 
-    /** The group's replica that is active or waits for its initial members; null if there is none. */
+    /** The group's local replica, if it is active or waiting for the other initial members; otherwise null. */
     private @Nullable ReplicaHandle find(long groupId) {
         Replica running = groups.find(groupId);
         if (running == null) {
-            return lifecycle.waiting(groupId);
+            return lifecycle.waitingReplica(groupId);
         }
         return running.failure() == null ? running.handle() : null;
     }

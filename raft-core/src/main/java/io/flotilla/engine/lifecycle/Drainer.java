@@ -20,15 +20,17 @@ import java.util.concurrent.CompletableFuture;
 
 /** Moves the leaderships of one step worker to other hosts, and keeps them away until the drain ends. */
 public final class Drainer {
-    /** Time without forwarded requests after which peers are assumed to know the new leaders. */
+    /** Peers are assumed to know the new leaders once no forwarded request has arrived for this long. */
     private static final long QUIET_NS = 60_000_000L;
 
     private static final int MAX_TRANSFERS = 512;
 
-    /** The longest pause between transfers of a group to the same host. Each failed transfer blocks its writes. */
+    /**
+     * The longest pause between transfers of a group to the same host. Each failed transfer blocks the group's writes.
+     */
     private static final long MAX_PAUSE_NS = 60_000_000_000L;
 
-    /** A transfer to {@code host}. After {@code pauseNs}, the next one may go to that host again. */
+    /** A leadership transfer to {@code host}. After {@code pauseNs}, the next transfer may go to that host again. */
     private record Attempt(String host, long startedNs, long pauseNs) {}
 
     private record Waiter(long deadlineNs, CompletableFuture<List<Long>> done) {}
@@ -39,10 +41,10 @@ public final class Drainer {
     private final Peers peers;
     private final PeerRequestServer server;
     private final List<Waiter> waiters = new ArrayList<>(0);
-    /** By group: the latest transfer, whose host is avoided if that transfer fails. */
+    /** The latest transfer of each group. If it fails, its target host is avoided. */
     private final Map<Long, Attempt> attempts = new TreeMap<>();
 
-    /** By host: the leaderships that it had when the drain began, plus those it was given since. */
+    /** The leader count of each host: its count when the drain began, plus the leaderships given to it since. */
     private final Map<String, Integer> load = new TreeMap<>();
 
     /** Leaders whose transfer has not started yet. They may be asleep, or fall asleep meanwhile. */
@@ -74,7 +76,7 @@ public final class Drainer {
             }
         }
         waiters.add(new Waiter(timers.nowNs() + drain.timeoutNs(), drain.done()));
-        announce();
+        announceDraining();
         poll();
     }
 
@@ -83,8 +85,8 @@ public final class Drainer {
         draining = false;
         attempts.clear();
         queued.clear();
-        announce();
-        answer(true);
+        announceDraining();
+        answerWaiters(true);
     }
 
     public boolean hasWaiters() {
@@ -92,12 +94,12 @@ public final class Drainer {
     }
 
     /**
-     * Repeats the announcement and the transfers about once a second, because a draining host can still win an
+     * Repeats the drain announcement and the transfers about once a second, because a draining host can still win an
      * election.
      */
-    public void repeat() {
+    public void repeatDrain() {
         if (draining) {
-            announce();
+            announceDraining();
             queueSleepingLeaders();
             startTransfers();
         }
@@ -111,14 +113,14 @@ public final class Drainer {
         if (waiters.isEmpty()) {
             return;
         }
-        if (startTransfers() || queueSleepingLeaders() || server.isServing() || server.received() != received) {
+        if (startTransfers() || queueSleepingLeaders() || server.isServing() || server.receivedCount() != received) {
             busyAtNs = timers.nowNs();
-            received = server.received();
+            received = server.receivedCount();
         }
-        answer(timers.nowNs() - busyAtNs >= QUIET_NS);
+        answerWaiters(timers.nowNs() - busyAtNs >= QUIET_NS);
     }
 
-    private void answer(boolean all) {
+    private void answerWaiters(boolean all) {
         for (Waiter waiter : List.copyOf(waiters)) {
             if (all || waiter.deadlineNs - timers.nowNs() <= 0) {
                 waiters.remove(waiter);
@@ -130,7 +132,7 @@ public final class Drainer {
         }
     }
 
-    private void announce() {
+    private void announceDraining() {
         new TreeMap<>(peers.transport().connections()).forEach((host, connection) -> {
             if (connection.connected()) {
                 outbound.send(host, new HostMessage.Draining(draining));
@@ -144,17 +146,17 @@ public final class Drainer {
      */
     private boolean startTransfers() {
         int inFlight = 0;
-        for (int i = 0; i < groups.count(); i++) {
+        for (int i = 0; i < groups.awakeCount(); i++) {
             inFlight += groups.get(i).failure() == null && groups.get(i).raft().isTransferring() ? 1 : 0;
         }
         for (int i = inFlight; i < MAX_TRANSFERS && !queued.isEmpty(); i++) {
             Replica leader = queued.remove();
-            groups.touchIfHere(leader);
+            groups.touchIfPresent(leader);
             if (leader.isActive() && leads(leader) && !leader.raft().isTransferring() && transfer(leader)) {
                 inFlight++;
             }
         }
-        // Once the queue is empty, handle the leaders whose transfer has failed or that were elected since.
+        // Once the queue is empty, handle the leaders whose transfer has failed and any newly elected leaders.
         for (Replica leader : queued.isEmpty() ? groups.leaders().all() : List.<Replica>of()) {
             if (leader.raft().isTransferring()) {
                 continue;
@@ -173,7 +175,7 @@ public final class Drainer {
      * any leader is queued.
      */
     private boolean queueSleepingLeaders() {
-        if (queued.isEmpty() && groups.suspended() > 0) {
+        if (queued.isEmpty() && groups.suspendedCount() > 0) {
             Map<String, ConnectionInfo> connections = peers.transport().connections();
             for (Replica replica : groups.all()) {
                 if (!replica.sleep().isAwake() && leads(replica) && hasCandidate(replica, connections)) {
@@ -227,13 +229,13 @@ public final class Drainer {
         }
         load.merge(bestHost, 1, Integer::sum);
         attempts.put(leader.key().groupId(), new Attempt(bestHost, timers.nowNs(), pauseNs));
-        groups.guarded(leader, Replica::recordTime);
+        groups.runGuarded(leader, Replica::recordTime);
         groups.input(leader, new LocalInput.Transfer(best));
         return true;
     }
 
-    /** The worker has stopped, so nothing is led here any more. */
-    public void end() {
+    /** Called when the worker has stopped, so nothing is led here any more. */
+    public void close() {
         waiters.forEach(waiter -> waiter.done.complete(List.of()));
         waiters.clear();
     }

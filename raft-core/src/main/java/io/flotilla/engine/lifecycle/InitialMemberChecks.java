@@ -22,17 +22,17 @@ import org.jspecify.annotations.Nullable;
  * the votes and entries of the first.
  *
  * <ol>
- *   <li>A replica counts one store for each other initial member, and never changes its mind: the first store of that host
- *       that it has met, or the one to which it was bound at its creation ({@code InitialStores}).
- *   <li>An initial member becomes active only when every other one has accepted its store: by pinning it as the first,
- *       or by an answer from here, which rests on 1 alone.
- *   <li>A store that has helped to elect a leader or commit an entry was counted by another initial member, since even the
- *       first membership change needs a majority of them. That member rejects every later store. If it has deleted its
- *       replica, it accepts none. So the group is safe as long as one such member keeps its disk.
- *   <li>A leader invites the store that the membership records, which bypasses 2. So only the group's first membership
- *       change, which an initial member leads, records a store that has acknowledged nothing, and only the first store of
- *       its host ({@link PeerIncarnations#storesFor}). A member that stays unrecorded is replaced under a new id,
- *       also when it is demoted, because the store of a learner is always recorded.
+ * <li>A replica accepts exactly one store for each other initial member, permanently: the first store seen for that
+ * host, or the store bound when the replica was created ({@code InitialStores}).
+ * <li>An initial member becomes active only when every other initial member has accepted its store: by pinning it as
+ * the first, or by an answer from this class, which depends only on point 1.
+ * <li>A store that has helped to elect a leader or commit an entry was counted by another initial member, since even
+ * the first membership change needs a majority of them. That member rejects every later store. If it has deleted its
+ * replica, it accepts none. So the group is safe as long as one such member keeps its disk.
+ * <li>A leader invites the store that the membership records, which bypasses point 2. So only the group's first
+ * membership change, which an initial member leads, records a store that has acknowledged nothing, and only the first
+ * store of its host ({@link PeerIncarnations#storesFor}). A member that stays unrecorded is replaced under a new id,
+ * even when it is demoted, because the store of a learner is always recorded.
  * </ol>
  */
 public final class InitialMemberChecks {
@@ -48,7 +48,7 @@ public final class InitialMemberChecks {
         this.outbound = outbound;
     }
 
-    /** Whether a message is for this replica, and comes from the host and store that count as its sender. */
+    /** Whether a message is for this replica, and comes from the host and store that are expected for its sender. */
     public boolean isAuthentic(Replica replica, Message message, InboundBatch batch) {
         long bound = peers.initialStores().storeOf(message.groupId(), batch.fromHost);
         boolean counts = bound == 0 ? batch.isFirstStore : bound == batch.fromStore;
@@ -62,7 +62,7 @@ public final class InitialMemberChecks {
                 && replica.isFrom(message, batch.fromHost, batch.fromStore, true)
                 && hasJoined(message.groupId());
         if (accepted) {
-            peers.initialStores().learn(message.groupId(), batch.fromHost, batch.fromStore);
+            peers.initialStores().rememberActiveStore(message.groupId(), batch.fromHost, batch.fromStore);
         }
         return accepted;
     }
@@ -72,10 +72,10 @@ public final class InitialMemberChecks {
         return origin != null && origin.initialMembers() == null;
     }
 
-    /** Answers a query, unless this host cannot decide it. */
+    /** Tells a peer whether its store is accepted as an initial member. Sends no answer if this host cannot decide. */
     public void onQuery(InitialMemberQuery query, String host) {
         Long first = peers.durablePin(host);
-        if (first == null || query.store() != peers.latest(host)) {
+        if (first == null || query.store() != peers.latestStoreOf(host)) {
             return;
         }
         GroupEvents.Origin origin = events.originOf(query.groupId());
@@ -102,7 +102,8 @@ public final class InitialMemberChecks {
                 return;
             }
             if (!query.started() && member != null && member.storeIncarnation() != 0) {
-                groups.touch(replica); // its store is recorded, so a leader that is awake invites it
+                // The membership records the member's store, so the leader invites the member once the leader is awake.
+                groups.touch(replica);
                 return;
             }
         }

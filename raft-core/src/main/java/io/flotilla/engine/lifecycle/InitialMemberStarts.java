@@ -22,13 +22,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks peers about the initial members on this host that are not active, and acts on the answers. A waiting replica
- * becomes active, or is deleted if it never can. Deleting it is safe, because it has neither voted nor acknowledged
- * anything. A replica that the group's creator never started is started like any initial member.
+ * becomes active, or is deleted if it can never become active. Deleting it is safe, because it has neither voted nor
+ * acknowledged anything. A replica that the group's creator never started is started like any initial member.
  * {@link InitialMemberChecks} has the safety argument. Owned by the step worker.
  */
 public final class InitialMemberStarts {
     private static final Logger LOG = LoggerFactory.getLogger(InitialMemberStarts.class);
-    /** How long the group's creator has to start a replica itself, and the pause between queries about it. */
+    /**
+     * How long to wait for the group's creator to start a replica. Also the interval between queries about that
+     * replica.
+     */
     private static final long CREATOR_TIMEOUT_NS = 5_000_000_000L;
 
     private static final int MAX_UNANSWERED = 12;
@@ -84,7 +87,7 @@ public final class InitialMemberStarts {
         return !absent.isEmpty() || !lifecycle.waitingGroups().isEmpty();
     }
 
-    /** A message other than an invitation has arrived for a group without an active replica here. */
+    /** Called when a message other than an invitation has arrived for a group without an active replica here. */
     public void onMessage(Message message, String fromHost) {
         Absent known = absent.get(message.groupId());
         if (known != null || isWanted(message.groupId())) {
@@ -99,17 +102,17 @@ public final class InitialMemberStarts {
 
     /** Sends the queries that are due. Called about once a second. */
     public void runHousekeeping() {
-        Set<String> knowFormerStore = pins.knowFormerStore();
+        Set<String> knowFormerStore = pins.hostsPinningFormerStore();
         if (!knowFormerStore.isEmpty()) {
             for (long groupId : lifecycle.waitingGroups()) {
-                ask(
+                queryHosts(
                         groupId,
-                        lifecycle.missing(groupId).stream()
+                        lifecycle.awaitedHosts(groupId).stream()
                                 .filter(knowFormerStore::contains)
                                 .toList());
             }
         }
-        broadcast();
+        queryAllHosts();
         absent.entrySet().removeIf(entry -> !isWanted(entry.getKey()) || entry.getValue().unanswered >= MAX_UNANSWERED);
         absent.forEach((groupId, replica) -> {
             if (timers.nowNs() - replica.askAtNs >= 0) {
@@ -126,7 +129,7 @@ public final class InitialMemberStarts {
      * Queries all connected hosts for some of the waiting replicas. The other initial members may be gone, and then
      * only the current members can tell a replica that it will never be accepted.
      */
-    private void broadcast() {
+    private void queryAllHosts() {
         int count = Math.min(BROADCASTS_PER_ROUND, lifecycle.waitingGroups().size());
         if (count == 0) {
             return;
@@ -139,12 +142,12 @@ public final class InitialMemberStarts {
         for (int i = 0; i < count; i++) {
             Long next = lifecycle.waitingGroups().higher(lastBroadcastGroup);
             lastBroadcastGroup = next != null ? next : lifecycle.waitingGroups().first();
-            ask(lastBroadcastGroup, connected);
+            queryHosts(lastBroadcastGroup, connected);
         }
     }
 
-    private void ask(long groupId, List<String> hosts) {
-        ReplicaHandle handle = lifecycle.waiting(groupId);
+    private void queryHosts(long groupId, List<String> hosts) {
+        ReplicaHandle handle = lifecycle.waitingReplica(groupId);
         if (handle != null) {
             InitialMemberQuery query = new InitialMemberQuery(
                     groupId, handle.groupUid(), handle.config().replicaId(), pins.ownStore(), true);
@@ -161,7 +164,7 @@ public final class InitialMemberStarts {
             startIfAbsent(answer, host);
             return;
         }
-        boolean awaited = lifecycle.missing(answer.groupId()).contains(host);
+        boolean awaited = lifecycle.awaitedHosts(answer.groupId()).contains(host);
         if (handle.config().replicaId() != answer.replicaId() || (!awaited && answer.verdict() != Verdict.REJECTED)) {
             return;
         }
@@ -169,7 +172,7 @@ public final class InitialMemberStarts {
             reject(handle, host);
             return;
         }
-        if (pins.knowFormerStore().contains(host)) {
+        if (pins.hostsPinningFormerStore().contains(host)) {
             events.onStoreAccepted();
         }
         lifecycle.onAccepted(answer.groupId(), host);
@@ -192,7 +195,7 @@ public final class InitialMemberStarts {
                             answer.replicaId(),
                             replica.senderId,
                             host,
-                            pins.latest(host),
+                            pins.latestStoreOf(host),
                             false,
                             initial),
                     answer.store());
@@ -213,7 +216,7 @@ public final class InitialMemberStarts {
         lifecycle.onInvitation(invitation, store);
     }
 
-    /** Deletes the replica of a destroyed group, if it waits. */
+    /** Deletes the local replica of a destroyed group, if that replica is waiting for other initial members. */
     public void onDestroyed(long groupId, long groupUid) {
         absent.remove(groupId);
         ReplicaHandle handle = waiting(groupId, groupUid);
@@ -234,12 +237,12 @@ public final class InitialMemberStarts {
     }
 
     private void delete(ReplicaHandle handle) {
-        lifecycle.abandon(handle.config().groupId());
+        lifecycle.discardWaiting(handle.config().groupId());
         deletion.onRemoved(handle, handle.membership());
     }
 
     private @Nullable ReplicaHandle waiting(long groupId, long groupUid) {
-        ReplicaHandle handle = lifecycle.waiting(groupId);
+        ReplicaHandle handle = lifecycle.waitingReplica(groupId);
         return handle != null && handle.groupUid() == groupUid ? handle : null;
     }
 }

@@ -56,13 +56,13 @@ import org.slf4j.LoggerFactory;
 public final class Lifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(Lifecycle.class);
 
-    /** Read ids count up from a random number. This many high bits start as 0, so that they cannot overflow. */
+    /** Read ids count up from a random number. This many high bits start as 0, so that the ids cannot overflow. */
     private static final int READ_ID_HEADROOM_BITS = 2;
 
     /** A replica that has left its worker, and still has work on other threads. */
     private record Stopping(Replica replica, Control.Stop stop) {}
 
-    /** The host-wide parts that starting a replica needs. */
+    /** The host-wide components needed to start a replica. */
     public record Host(
             EngineConfig config,
             InternalLimits limits,
@@ -81,7 +81,10 @@ public final class Lifecycle {
     private final SnapshotInstaller installs;
 
     private final StartingReplicas starting;
-    /** By waiting group: the initial members that have accepted this store in an answer, instead of by pinning it. */
+    /**
+     * For each waiting group, the initial members that accepted this host's store by answering a query, rather than by
+     * persisting its incarnation.
+     */
     private final TreeMap<Long, Set<String>> acceptedBy = new TreeMap<>();
 
     /** The groups that have invited this host, and whose start is in progress or has failed. */
@@ -101,7 +104,7 @@ public final class Lifecycle {
             StartingReplicas starting,
             PendingWrites writes,
             ReplicaServices services,
-            SnapshotScheduler saves,
+            SnapshotScheduler snapshotScheduler,
             RaftObserver observer,
             RequestRouter router) {
         this.starting = starting;
@@ -118,30 +121,30 @@ public final class Lifecycle {
                 starting,
                 writes,
                 services,
-                saves,
+                snapshotScheduler,
                 this::startInstallingReplica,
                 router);
     }
 
     /** The replica that waits for other initial members; null if the group has none. */
     @Nullable
-    ReplicaHandle waiting(long groupId) {
+    ReplicaHandle waitingReplica(long groupId) {
         Control.Start start = starting.waiting.get(groupId);
         return start == null ? null : start.handle();
     }
 
     /** Records that this host waits for an invitation to the group. */
-    public void expect(long groupId) {
+    public void expectInvitation(long groupId) {
         starting.joining.add(groupId);
         invited.remove(groupId);
     }
 
-    /** Whether a replica of the group is expected, although there is no start for it yet. */
+    /** Whether a replica of the group is expected, although no start command has arrived yet. */
     boolean isExpected(long groupId) {
         return starting.isExpected(groupId);
     }
 
-    /** A leader invites the store with incarnation {@code store} to run a replica. */
+    /** Called when a leader invites the store with incarnation {@code store} to run a replica. */
     public void onInvitation(Invitation invitation, long store) {
         long groupId = invitation.groupId();
         boolean wanted =
@@ -152,7 +155,7 @@ public final class Lifecycle {
                 && invitation.replicaId() > 0
                 && invitation.leaderId() > 0
                 && invited.add(groupId)
-                && !host.transfers().recover(() -> host.events().onInvited(invitation))) {
+                && !host.transfers().submitRecovery(() -> host.events().onInvited(invitation))) {
             invited.remove(groupId); // the leader repeats its invitation
         }
     }
@@ -180,7 +183,7 @@ public final class Lifecycle {
         }
         if (start.bootstrap() == null) {
             start.records().forEach(writes::add);
-            admit(start);
+            activateOrWait(start);
             return;
         }
         starting.bootstrapping.put(groupId, start);
@@ -188,63 +191,64 @@ public final class Lifecycle {
         start.records().forEach(writes::add);
         writes.whenDurable(() -> {
             if (starting.bootstrapping.remove(groupId, start)) {
-                admit(start);
+                activateOrWait(start);
             }
         });
     }
 
-    private void admit(Control.Start start) {
+    private void activateOrWait(Control.Start start) {
         ReplicaHandle handle = start.handle();
         long groupId = handle.config().groupId();
         PeerIncarnations pins = host.incarnations();
-        List<String> missing = missing(start);
+        List<String> missing = awaitedHosts(start);
         if (missing.isEmpty()) {
             if (acceptedBy.remove(groupId) != null) { // written before the first vote or acknowledgement
                 writes.add(pins.initialStores()
-                        .accept(groupId, handle.groupUid(), handle.membership(), pins.ownHostId(), pins.ownStore()));
+                        .recordAcceptance(
+                                groupId, handle.groupUid(), handle.membership(), pins.ownHostId(), pins.ownStore()));
             }
-            run(start);
+            activate(start);
             return;
         }
         handle.publishRole(
                 "waiting",
                 "waiting: these initial members have not yet "
-                        + (pins.knowFormerStore().isEmpty()
+                        + (pins.hostsPinningFormerStore().isEmpty()
                                 ? "completed a handshake with this host: "
                                 : "accepted this host's new store for the group: ")
                         + missing + "; every initial member must be up once to bootstrap the group");
         starting.waiting.put(groupId, start);
     }
 
-    private List<String> missing(Control.Start start) {
+    private List<String> awaitedHosts(Control.Start start) {
         Set<String> accepted = acceptedBy.getOrDefault(start.handle().config().groupId(), Set.of());
-        return host.incarnations().missing(start.waitFor()).stream()
+        return host.incarnations().hostsYetToPin(start.waitFor()).stream()
                 .filter(peer -> !accepted.contains(peer))
                 .toList();
     }
 
-    /** The groups whose replica waits for other initial members. A view. */
+    /** A live view of the groups whose replica waits for other initial members. */
     NavigableSet<Long> waitingGroups() {
         return starting.waiting.navigableKeySet();
     }
 
     /** The hosts for which the group's replica waits; empty if it does not wait. */
-    List<String> missing(long groupId) {
+    List<String> awaitedHosts(long groupId) {
         Control.Start start = starting.waiting.get(groupId);
-        return start == null ? List.of() : missing(start);
+        return start == null ? List.of() : awaitedHosts(start);
     }
 
-    /** An initial member has accepted this store for a replica that waits. */
+    /** Called when another initial member has accepted this host's store for a waiting replica. */
     void onAccepted(long groupId, String peer) {
         Control.Start start = starting.waiting.remove(groupId);
         if (start != null) {
             acceptedBy.computeIfAbsent(groupId, id -> new TreeSet<>()).add(peer);
-            admit(start);
+            activateOrWait(start);
         }
     }
 
     /** Discards a waiting replica, so that it never becomes active. */
-    void abandon(long groupId) {
+    void discardWaiting(long groupId) {
         Control.Start start = removeStart(groupId);
         if (start != null) {
             start.handle().retire();
@@ -255,10 +259,10 @@ public final class Lifecycle {
     public void onPinsChanged() {
         List<Control.Start> all = new ArrayList<>(starting.waiting.values());
         starting.waiting.clear();
-        all.forEach(this::admit);
+        all.forEach(this::activateOrWait);
     }
 
-    private void run(Control.Start start) {
+    private void activate(Control.Start start) {
         ReplicaHandle handle = start.handle();
         if (fenced != null) {
             handle.publishRole("failed", "failed: " + fenced);
@@ -272,7 +276,7 @@ public final class Lifecycle {
         add(replica);
         groups.policy().onStarted(replica);
         if ((isOnlyVoter(replica) || (start.bootstrap() != null && campaignsFirst(handle)))
-                && groups.policy().admitElection(replica)) {
+                && groups.policy().tryAcquireElectionSlot(replica)) {
             groups.input(replica, new LocalInput.Campaign());
         }
     }
@@ -324,7 +328,8 @@ public final class Lifecycle {
     }
 
     /**
-     * In a new group, one initial member starts an election at once. The group id picks it, which spreads the leaders.
+     * Whether this is the initial member that starts a new group's first election at once. The choice depends on the
+     * group id, which spreads the leaders.
      */
     private static boolean campaignsFirst(ReplicaHandle handle) {
         List<Long> voters = new ArrayList<>(handle.membership().voters().keySet());
@@ -334,7 +339,7 @@ public final class Lifecycle {
 
     // ---- snapshot installation --------------------------------------------------------------------------------------
 
-    public SnapshotInstaller installs() {
+    public SnapshotInstaller installer() {
         return installs;
     }
 
@@ -354,7 +359,7 @@ public final class Lifecycle {
      */
     private void replaceInstallingReplica(Control.Start start) {
         long groupId = start.handle().config().groupId();
-        Replica temporary = installs.end(groupId);
+        Replica temporary = installs.finishInstall(groupId);
         if (temporary == null || temporary.failure() != null) {
             String text = temporary == null
                     ? "its Raft node cannot start"
@@ -376,9 +381,9 @@ public final class Lifecycle {
         Control.Start next = new Control.Start(start.handle(), from, null, List.of(), List.of(), null);
         starting.bootstrapping.put(groupId, next);
         start.records().forEach(writes::add);
-        writes.afterAll(() -> {
+        writes.whenAllDurable(() -> {
             if (starting.bootstrapping.remove(groupId, next)) {
-                run(next);
+                activate(next);
             }
         });
     }
@@ -402,7 +407,7 @@ public final class Lifecycle {
             finishStop(stop, false, () -> early == null ? null : early.start());
             return;
         }
-        replica.failPending(ActiveReplicas.stopped(replica.key().toString()));
+        replica.failPending(ActiveReplicas.stoppedError(replica.key().toString()));
         replica.handle().retire();
         replica.handle().machine().stopSaving();
         stopping.add(new Stopping(replica, stop));
@@ -437,8 +442,8 @@ public final class Lifecycle {
     }
 
     /**
-     * Completes a stop once the replica's writes are durable, including the tombstone of a removed one. If the store
-     * has failed, completes it at once, without a state to restart from.
+     * Completes a stop once the replica's writes are durable, including the tombstone of a removed replica. If the
+     * store has failed, completes the stop at once, without a state to restart from.
      */
     private void finishStop(Control.Stop stop, boolean removed, Supplier<@Nullable InitialState> restart) {
         if (fenced != null) {
@@ -451,12 +456,15 @@ public final class Lifecycle {
             InitialState found = restart.get();
             services.runCallback(() -> stop.done().complete(found));
         };
-        writes.afterAll(removed ? () -> writes.afterAll(end) : end);
+        writes.whenAllDurable(removed ? () -> writes.whenAllDurable(end) : end);
     }
 
     // ---- the host ---------------------------------------------------------------------------------------------------
 
-    /** The log store has failed: no replica starts any more, and stops wait for no write. */
+    /**
+     * Called when the log store has failed. From then on no replica starts, and stopping a replica does not wait for
+     * writes.
+     */
     public void onFenced(String reason) {
         fenced = reason;
         installs.onFenced(reason);
@@ -464,8 +472,8 @@ public final class Lifecycle {
         leaving.clear();
     }
 
-    /** The worker has stopped. */
-    public void end(FlotillaException cause) {
+    /** Called when the worker has stopped. */
+    public void close(FlotillaException cause) {
         stopping.clear();
         pendingStops.forEach(future -> future.completeExceptionally(cause));
         pendingStops.clear();

@@ -31,16 +31,16 @@ public final class RemovalProbe {
     public void check(Replica replica) {
         boolean leaderless = replica.raft().leaderId() == 0;
         boolean changed = replica.setListed(WorkList.LEADERLESS, leaderless);
-        // After an admitted election, ask at once: a replica that the pacer parks is seldom awake at two checks in a
-        // row.
+        // If the replica has tried an election, ask at once: a replica that the pacer suspends is seldom awake at two
+        // checks in a row.
         if (leaderless && (replica.sleep().triedElection || (!changed && !awaitsFirstElection(replica)))) {
-            ask(replica);
+            queryPeers(replica);
         }
     }
 
     /**
-     * Whether the replica is one of many that wait for their first election. These send no queries, which would delay
-     * the elections.
+     * Whether the replica is one of many that wait for their first election. Such replicas send no queries, because the
+     * queries would delay the elections.
      */
     private boolean awaitsFirstElection(Replica replica) {
         return groups.areManyAwake()
@@ -49,7 +49,7 @@ public final class RemovalProbe {
                 && replica.raft().nextDeadlineNs() != Long.MAX_VALUE;
     }
 
-    private void ask(Replica replica) {
+    private void queryPeers(Replica replica) {
         HostMessage question = new HostMessage.RemovalQuery(
                 replica.key().groupId(), replica.groupUid(), replica.key().replicaId());
         transport.connections().forEach((host, connection) -> {
@@ -59,13 +59,13 @@ public final class RemovalProbe {
         });
     }
 
-    /** A peer asks whether its replica was removed. */
+    /** Called when a peer asks whether its replica was removed. */
     public void onQuery(HostMessage.RemovalQuery orphan, String fromHost) {
         Replica replica = groups.find(orphan.groupId(), orphan.groupUid());
         // Wake the replica only if the sender was removed. A parked replica that is woken would send queries of its
         // own.
         if (replica != null && replica.failure() == null && replica.raft().isRemoved(orphan.replicaId())) {
-            groups.guarded(replica, (r, now) -> r.onRemovalQuery(orphan.replicaId(), fromHost, now));
+            groups.runGuarded(replica, (r, now) -> r.onRemovalQuery(orphan.replicaId(), fromHost, now));
             groups.touch(replica);
         }
     }

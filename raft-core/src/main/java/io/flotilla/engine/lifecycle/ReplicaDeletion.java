@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Replaces replicas by tombstones, and tells peers about destroyed groups. Owned by the step worker. */
 public final class ReplicaDeletion {
     private final PendingWrites writes;
-    private final SnapshotScheduler saves;
+    private final SnapshotScheduler snapshotScheduler;
     private final Outbound outbound;
     private final CallbackExecutor callbacks;
     private final DestroyedGroups destroyed;
@@ -36,13 +36,13 @@ public final class ReplicaDeletion {
 
     public ReplicaDeletion(
             PendingWrites writes,
-            SnapshotScheduler saves,
+            SnapshotScheduler snapshotScheduler,
             Outbound outbound,
             CallbackExecutor callbacks,
             DestroyedGroups destroyed,
             GroupEvents events) {
         this.writes = writes;
-        this.saves = saves;
+        this.snapshotScheduler = snapshotScheduler;
         this.outbound = outbound;
         this.callbacks = callbacks;
         this.destroyed = destroyed;
@@ -54,7 +54,7 @@ public final class ReplicaDeletion {
         onRemoved(replica.handle(), replica.raft().membership());
     }
 
-    /** As {@link #onRemoved(Replica)}, also for a replica that was never active. */
+    /** As {@link #onRemoved(Replica)}, but also works for a replica that was never active. */
     void onRemoved(ReplicaHandle handle, Membership membership) {
         ReplicaKey key = handle.key();
         if (handle.isDestroyed()) {
@@ -67,7 +67,7 @@ public final class ReplicaDeletion {
         }
         RemovedRecord tombstone = new RemovedRecord(key.groupId(), key.replicaId(), handle.groupUid());
         // No earlier write of the replica may land after its deletion.
-        writes.afterAll(() -> delete(tombstone, handle.snapshot(), () -> events.onRemoved(key)));
+        writes.whenAllDurable(() -> delete(tombstone, handle.snapshot(), () -> events.onRemoved(key)));
     }
 
     /** Deletes a stopped replica. */
@@ -78,7 +78,7 @@ public final class ReplicaDeletion {
             fail(failure);
             return;
         }
-        writes.afterAll(() -> delete(
+        writes.whenAllDurable(() -> delete(
                 command.replica(), command.snapshot(), () -> command.done().complete(null)));
     }
 
@@ -96,13 +96,13 @@ public final class ReplicaDeletion {
         writes.remove(new ReplicaKey(groupId, tombstone.replicaId()));
         writes.whenDurable(() -> {
             if (snapshot != null) {
-                saves.delete(snapshot.name());
+                snapshotScheduler.delete(snapshot.name());
             }
             callbacks.run(whenDurable);
         });
     }
 
-    /** Tells a host that the group was destroyed, if it was. Returns whether it was. */
+    /** If the group was destroyed, tells the given host and returns true. */
     public boolean answerIfDestroyed(long groupId, String host) {
         long groupUid = destroyed.uidOf(groupId);
         if (groupUid != 0) {
@@ -111,7 +111,7 @@ public final class ReplicaDeletion {
         return groupUid != 0;
     }
 
-    /** The log store has failed, so no deletion will finish. */
+    /** Fails the pending deletions, because the log store has failed. */
     public void fail(FlotillaException cause) {
         failure = cause;
         inFlight.forEach(done -> callbacks.run(() -> done.completeExceptionally(cause)));

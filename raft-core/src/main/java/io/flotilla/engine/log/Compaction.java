@@ -20,13 +20,19 @@ import org.slf4j.LoggerFactory;
 public final class Compaction {
     private static final Logger LOG = LoggerFactory.getLogger(Compaction.class);
 
-    /** On a full disk a sync fails every few seconds. It is logged again only after this long without a failure. */
+    /**
+     * On a full disk a sync fails every few seconds. The failure is logged again only after this long without a
+     * failure.
+     */
     private static final long LOG_AGAIN_NS = TimeUnit.MINUTES.toNanos(1);
 
-    /** A group announces what all members have once it has had no request for this long. */
+    /** A leader announces the fully replicated index once its group has had no request for this long. */
     private static final long IDLE_NS = 1_000_000_000L;
 
-    /** Until then, it announces no smaller advance than this, which would cost more messages than it frees. */
+    /**
+     * In a busy group, the fully replicated index is announced only after it advances by this many entries. Smaller
+     * advances are not worth the messages.
+     */
     private static final long MIN_ENTRIES = 64;
 
     private final ActiveReplicas groups;
@@ -46,7 +52,7 @@ public final class Compaction {
 
     /** Compacts the logs of all awake replicas. */
     public void run() {
-        for (int i = 0; i < groups.count(); i++) {
+        for (int i = 0; i < groups.awakeCount(); i++) {
             Replica replica = groups.get(i);
             if (replica.failure() == null && !replica.isInstalling()) {
                 announceMinMatch(replica, 1);
@@ -78,7 +84,7 @@ public final class Compaction {
 
     /** Starts the next sync, unless one is in progress. Call about once a second, because a sync may hang. */
     public void syncNext() {
-        syncs.next(groups, timers.protocolNowNs());
+        syncs.startNext(groups, timers.protocolNowNs());
     }
 
     private void announceMinMatch(Replica replica, long minEntries) {
@@ -91,14 +97,14 @@ public final class Compaction {
     private void compact(Replica replica) {
         if (replica.isOnDisk()) {
             syncs.add(replica);
-            long index = replica.compactable();
+            long index = replica.compactableIndex();
             if (index >= replica.raft().firstIndex()) {
                 groups.input(replica, new LocalInput.Compact(index));
             }
         }
     }
 
-    /** A sync has finished. {@code problem} is set if it failed for lack of space. */
+    /** Called when a sync has finished. {@code problem} is set if it failed for lack of space. */
     public void onSynced(Replica replica, @Nullable String problem) {
         long nowNs = timers.protocolNowNs();
         if (problem != null) {

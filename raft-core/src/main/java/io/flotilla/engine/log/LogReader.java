@@ -29,7 +29,7 @@ public final class LogReader implements EngineAgent {
     /** Bounded, because a replica has at most one read in flight per member, and one for itself. */
     private final ManyToOneConcurrentLinkedQueue<Task> inbox = new ManyToOneConcurrentLinkedQueue<>();
 
-    /** The reads that wait for memory, in order, for each step worker that has any. */
+    /** The reads that wait for memory: one FIFO queue per step worker with such reads. */
     private final List<ArrayDeque<Task>> waiting = new ArrayList<>();
 
     private long retryAtNs = Long.MAX_VALUE;
@@ -44,7 +44,7 @@ public final class LogReader implements EngineAgent {
         this.store = store;
     }
 
-    public void runBy(AgentRunner.Running handle) {
+    public void setAgentHandle(AgentRunner.Running handle) {
         running = handle;
     }
 
@@ -58,13 +58,13 @@ public final class LogReader implements EngineAgent {
         }
     }
 
-    /** The number of reads that have ended. Any thread. */
-    long answered() {
+    /** The number of completed reads. Thread safe. */
+    long completedReads() {
         return answered.get();
     }
 
-    /** The number of reads that were asked for. Any thread. */
-    long submitted() {
+    /** The number of submitted reads. Thread safe. */
+    long submittedReads() {
         return submitted.get();
     }
 

@@ -32,7 +32,7 @@ public final class LogWriter implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
     private static final long FULL_RETRY_NS = 200_000_000L;
 
-    /** Adds records to commits that happen anyway. Called by the log writer. */
+    /** Piggybacks metadata records on other commits. Called by the log writer. */
     public interface Companion {
         Companion NONE = new Companion() {
             @Override
@@ -45,7 +45,7 @@ public final class LogWriter implements EngineAgent {
         /** Called before each attempt to commit the batch. */
         void addTo(WriteBatch batch, long nowNs);
 
-        /** The batch is durable. */
+        /** Called when the batch is durable. */
         void onSaved();
     }
 
@@ -79,7 +79,7 @@ public final class LogWriter implements EngineAgent {
         this.companion = companion;
     }
 
-    public void runBy(AgentRunner.Running handle) {
+    public void setAgentHandle(AgentRunner.Running handle) {
         running = handle;
     }
 
@@ -97,21 +97,21 @@ public final class LogWriter implements EngineAgent {
         return full;
     }
 
-    /** How long the current commit has taken, in nanoseconds; 0 if none is in progress. Any thread. */
-    public long savingForNs() {
+    /** How long the current commit has taken, in nanoseconds; 0 if none is in progress. Thread safe. */
+    public long currentCommitAgeNs() {
         long since = savingSinceNs;
         return saving ? Math.max(0, clock.nanoTime() - since) : 0;
     }
 
     /** Why the store has failed; null while it works. */
-    public @Nullable String fenced() {
+    public @Nullable String fenceReason() {
         return fenced;
     }
 
     @Override
     public int doWork() {
         if (fenced != null) {
-            return discard();
+            return discardBatches();
         }
         for (Entry entry = inbox.poll(); entry != null; entry = inbox.poll()) {
             taken.add(entry);
@@ -135,7 +135,7 @@ public final class LogWriter implements EngineAgent {
             saving = false;
         }
         companion.onSaved();
-        metrics.since(HostMetrics.Sample.FSYNC_NS, savingSinceNs);
+        metrics.recordSince(HostMetrics.Sample.FSYNC_NS, savingSinceNs);
         metrics.record(HostMetrics.Sample.FSYNC_WRITES, merged.writes().size());
         if (full) {
             full = false;
@@ -179,7 +179,7 @@ public final class LogWriter implements EngineAgent {
         allWorkers.accept(new WorkerEvent.Fenced("the log store failed: " + e.getMessage()));
     }
 
-    private int discard() {
+    private int discardBatches() {
         int count = 0;
         while (inbox.poll() != null) {
             count++;

@@ -33,8 +33,8 @@ public final class PendingWrites {
         next.whenDurable.add(action);
     }
 
-    /** Runs the action when all writes so far are durable; at once if they are. */
-    public void afterAll(Runnable action) {
+    /** Runs the action once all writes so far are durable, which may be immediately. */
+    public void whenAllDurable(Runnable action) {
         if (!next.isEmpty()) {
             next.whenDurable.add(action);
         } else if (!inFlight.isEmpty()) {
@@ -45,8 +45,8 @@ public final class PendingWrites {
     }
 
     /**
-     * Submits the batch at the end of an iteration, and returns whether it did. With too many in flight, it keeps
-     * growing.
+     * Submits the batch at the end of an iteration, and returns whether it did. If too many batches are in flight, the
+     * current batch keeps growing.
      */
     public boolean submit(LogWriter writer, Inbox owner, long nowNs) {
         if (next.isEmpty() || !inFlight.hasCapacity()) {
@@ -59,12 +59,12 @@ public final class PendingWrites {
         return true;
     }
 
-    /** A batch is durable. Call {@link #finish} after notifying the replicas. */
+    /** Called when a batch is durable. Call {@link #finish} after notifying the replicas. */
     public void onDurable(long nowNs) {
         inFlight.onDurable(nowNs);
     }
 
-    /** Runs the actions that waited for the batch, and keeps it for reuse. */
+    /** Runs the actions that waited for the batch, and keeps the batch for reuse. */
     public void finish(WriteTask task) {
         for (int i = 0; i < task.whenDurable.size(); i++) {
             task.whenDurable.get(i).run();

@@ -1,9 +1,12 @@
 package io.flotilla.engine.log;
 
-/** Detects a log reader that makes no progress. An idle group has no writes that would show the stall. Owned by a step worker. */
+/**
+ * Detects a log reader that makes no progress. An idle group has no writes that would show the stall. Owned by a step
+ * worker.
+ */
 public final class ReadStall {
     private final LogReader reader;
-    /** The reader's count of answers when it was first seen with work; -1 while it has none. */
+    /** The reader's count of completed reads when it was first seen busy; -1 while it is idle. */
     private long answered = -1;
 
     private long sinceNs;
@@ -12,10 +15,12 @@ public final class ReadStall {
         this.reader = reader;
     }
 
-    /** For how long successive calls have found the reader with work and without a new answer, in nanoseconds. */
+    /**
+     * How long the reader has had pending reads without completing any, in nanoseconds, as seen by successive calls.
+     */
     public long stalledNs(long nowNs) {
-        long now = reader.answered();
-        if (now == reader.submitted()) {
+        long now = reader.completedReads();
+        if (now == reader.submittedReads()) {
             answered = -1;
             return 0;
         }

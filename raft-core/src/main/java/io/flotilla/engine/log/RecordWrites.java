@@ -35,7 +35,7 @@ public final class RecordWrites {
         });
     }
 
-    /** The log store has failed. */
+    /** Called when the log store has failed. */
     public void onFenced(String reason) {
         fenced = reason;
         saving.forEach(save -> fail(save, Outcome.UNKNOWN, reason));
@@ -47,8 +47,8 @@ public final class RecordWrites {
         services.runCallback(() -> save.durable().completeExceptionally(cause));
     }
 
-    /** The worker has stopped. */
-    public void end(FlotillaException cause) {
+    /** Called when the worker has stopped. */
+    public void close(FlotillaException cause) {
         saving.forEach(save -> save.durable().completeExceptionally(cause));
         saving.clear();
     }

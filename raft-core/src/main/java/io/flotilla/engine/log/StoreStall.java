@@ -13,13 +13,13 @@ public final class StoreStall {
         stallNs = new AtomicLongArray(workers);
     }
 
-    /** Records the stall that a worker sees, and returns the longest of all workers. Any thread. */
+    /** Records the stall that a worker sees, and returns the longest stall of all workers. Thread safe. */
     public long record(int worker, long ns) {
         stallNs.set(worker, ns);
         return longestNs();
     }
 
-    /** The longest that any worker had waited at its last check. Any thread. */
+    /** The longest that any worker had waited at its last check. Thread safe. */
     public long longestNs() {
         long longest = 0;
         for (int i = 0; i < stallNs.length(); i++) {
@@ -28,7 +28,7 @@ public final class StoreStall {
         return longest;
     }
 
-    /** The store has finished a write of that worker, which ends its stall. Any thread. */
+    /** Ends a worker's stall, because the store has finished one of its writes. Thread safe. */
     public void onProgress(int worker) {
         if (stallNs.get(worker) != 0) {
             stallNs.set(worker, 0);

@@ -27,23 +27,23 @@ final class SyncQueue {
         }
     }
 
-    /** A sync has succeeded or failed. */
+    /** Called when a sync has succeeded or failed. */
     void onEnd(Replica replica, ActiveReplicas groups, long nowNs) {
         if (replica == inProgress) {
             inProgress = null;
-            next(groups, nowNs);
+            startNext(groups, nowNs);
         }
     }
 
     /** Starts the next sync, unless one is in progress. */
-    void next(ActiveReplicas groups, long nowNs) {
+    void startNext(ActiveReplicas groups, long nowNs) {
         if (inProgress != null && nowNs - sinceNs < TIMEOUT_NS) {
             return;
         }
         inProgress = null;
         for (Replica replica = due.poll(); replica != null; replica = due.poll()) {
             replica.setListed(WorkList.SYNC, false);
-            if (groups.isHere(replica) && replica.failure() == null && replica.requestSync()) {
+            if (groups.contains(replica) && replica.failure() == null && replica.requestSync()) {
                 inProgress = replica;
                 sinceNs = nowNs;
                 groups.touch(replica);

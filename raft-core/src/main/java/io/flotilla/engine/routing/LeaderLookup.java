@@ -20,7 +20,7 @@ final class LeaderLookup {
     private static final long REPEAT_NS = 100_000_000;
     /** A group that no peer has reported within this time counts as unknown. */
     private static final long UNKNOWN_AFTER_NS = 1_000_000_000;
-    /** The cache is cleared when it reaches this size. */
+    /** The cache is cleared when it holds this many leaders. */
     private static final int MAX_CACHED = 65_536;
 
     record Leader(String hostId, long groupUid) {}
@@ -41,9 +41,9 @@ final class LeaderLookup {
 
         final long startedNs;
         long sentNs;
-        /** Some peer has a replica of the group. */
+        /** Whether some peer has a replica of the group. */
         boolean groupExists;
-        /** Some peer was not connected, for example because this host has just started. */
+        /** Whether some peer was not connected, for example because this host has just started. */
         boolean incomplete;
 
         Lookup(long nowNs) {
@@ -75,11 +75,11 @@ final class LeaderLookup {
     }
 
     /** A copy of the groups whose lookup is running. */
-    List<Long> running() {
+    List<Long> groupsBeingLookedUp() {
         return List.copyOf(lookups.keySet());
     }
 
-    /** Whether a peer has reported the group to its running lookup. */
+    /** Whether a peer has reported, during the current lookup, that the group exists. */
     boolean groupExists(long groupId) {
         Lookup lookup = lookups.get(groupId);
         return lookup != null && lookup.groupExists;

@@ -40,8 +40,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the requests that other hosts forward to this one. Each becomes a local request that is not forwarded again, and
- * its result is sent back. Owned by the step worker.
+ * Serves the requests that other hosts forward to this one. Each becomes a local request that is not forwarded again,
+ * and its result is sent back. Owned by the step worker.
  */
 public final class PeerRequestServer {
     private final RoutingContext host;
@@ -51,7 +51,7 @@ public final class PeerRequestServer {
     private final Inbox inbox;
     private final Outbound outbound;
     private final CallbackExecutor userCode;
-    /** The proposals and group calls that have no response yet. */
+    /** The number of proposals and group calls that have no response yet. */
     private final AtomicInteger serving = new AtomicInteger();
 
     private long received;
@@ -79,7 +79,7 @@ public final class PeerRequestServer {
     }
 
     /** The number of proposals and group calls received from other hosts so far. */
-    public long received() {
+    public long receivedCount() {
         return received;
     }
 
@@ -123,7 +123,7 @@ public final class PeerRequestServer {
                 Routing.LOCAL_ONLY,
                 host.metrics().now());
         respondWhenDone(proposal, propose, fromHost, result -> responseTo(propose, result));
-        admit(proposal, handle);
+        acquirePermitAndSubmit(proposal, handle);
     }
 
     private static HostResponse responseTo(HostRequest.Propose propose, ProposalResult result) {
@@ -151,17 +151,17 @@ public final class PeerRequestServer {
         GroupCallRequest<R> local =
                 new GroupCallRequest<>(request.groupId(), call, timeoutNs(request), Routing.LOCAL_ONLY);
         respondWhenDone(local, request, fromHost, result -> GroupCallCodec.encodeResult(request.requestId(), result));
-        admit(local, handle);
+        acquirePermitAndSubmit(local, handle);
     }
 
-    private void admit(RoutedRequest<?> request, ReplicaHandle handle) {
+    private void acquirePermitAndSubmit(RoutedRequest<?> request, ReplicaHandle handle) {
         if (!request.acquirePermit(handle.limit())) {
-            request.reject(handle.busy());
-        } else if (groups.admission().isOpen()) {
+            request.reject(handle.busyError());
+        } else if (groups.admission().mayBypassQueue()) {
             request.start(timers.nowNs());
             router.dispatch(request);
         } else if (!groups.admission().queue(new PeerRequest(request, handle.groupUid()))) {
-            request.reject(Inbox.full());
+            request.reject(Inbox.queueFullError());
         }
     }
 
@@ -240,7 +240,7 @@ public final class PeerRequestServer {
         }
     }
 
-    /** Delivers a response that was produced on another thread, or for a call of this host to itself. */
+    /** Delivers a response that was produced on another thread, or that answers a call from this host to itself. */
     public void deliver(WorkerEvent.Response answer) {
         if (host.peers().incarnations().isOwn(answer.hostId())) {
             router.onResponse(answer.response(), answer.hostId());

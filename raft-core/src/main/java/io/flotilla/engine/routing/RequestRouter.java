@@ -50,8 +50,8 @@ import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes each request of a step worker to the place that serves it, and holds it whenever it has to wait on the way. Owned
- * by the step worker.
+ * Routes each request of a step worker to the replica or host that serves it, and queues requests that have to wait.
+ * Owned by the step worker.
  *
  * <pre>
  *   dispatch ─┬─ the local replica is active ─────▶ replica ── it follows ──▶ FORWARDED
@@ -63,18 +63,20 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A waiting request is in one state of the {@link RequestTable}, and keeps its deadline and its memory permit. A
- * request that reaches the leader at once never enters the table, and neither does a proposal that waits for its commit.
+ * request that reaches the leader at once never enters the table, and neither does a proposal that waits for its
+ * commit.
  *
  * <p>A forwarded request is sent again only if the other host reports that it had no effect. A broken connection leaves
  * its outcome unknown.
  */
 public final class RequestRouter {
-    /** The most requests in each of the states that no memory permit bounds. */
+    /** The maximum number of requests per state, for states that are not bounded by memory permits. */
     private static final int MAX_WAITING = 65_536;
     /** Each poll retries the waiting requests of at most this many groups, round robin. */
     private static final int GROUPS_PER_POLL = 256;
     /**
-     * Limits the queued transfers that one poll fails. Many share a deadline, and failing all would delay the pulses.
+     * The maximum number of queued transfers that time out in one poll. Many share a deadline, and failing them all at
+     * once would delay the pulses.
      */
     private static final int TRANSFER_TIMEOUTS_PER_POLL = 2048;
     /** The low bits of a request id name the step worker that awaits the response. */
@@ -97,7 +99,10 @@ public final class RequestRouter {
     private long nextTransferPosition;
     private long lastRetriedGroup = Long.MIN_VALUE;
 
-    /** @param random the start of the request ids, so that a response to an earlier process matches no request */
+    /**
+     * @param random a random starting point for request ids, so that a response to an earlier process matches no
+     *     request
+     */
     public RequestRouter(
             int worker,
             long random,
@@ -139,12 +144,12 @@ public final class RequestRouter {
 
     // ---- dispatch ---------------------------------------------------------------------------------------------------
 
-    /** Takes a request that {@link Admission} has let in. */
+    /** Routes a request that has passed {@link Admission}. */
     public void submit(Request request) {
         if (request instanceof DelayRequest) {
             failIfRefused(request, tryEnqueue(PAUSED, 0, new Entry(request)));
         } else if (isExpired(request)) {
-            userCode.fail(request, Admission.timedOut(request));
+            userCode.fail(request, Admission.timeoutError(request));
         } else if (request instanceof PeerRequest forwarded) {
             Replica leader = groups.find(request.groupId(), forwarded.groupUid());
             if (leader != null && leader.failure() == null) {
@@ -201,11 +206,11 @@ public final class RequestRouter {
         } else if (request instanceof GroupCallRequest<?> call) {
             deliverCall(call, replica);
         } else if (request instanceof TransferRequest transfer) {
-            groups.guarded(replica, transfer, Replica::transfer);
+            groups.runGuarded(replica, transfer, Replica::transfer);
         } else if (request instanceof SnapshotRequest snapshot) {
             replica.snapshots().add(snapshot);
         } else {
-            replica.membershipCall(request);
+            replica.queueMembershipCall(request);
         }
     }
 
@@ -221,8 +226,8 @@ public final class RequestRouter {
     }
 
     /**
-     * Waits for a replica to be ready without waking it, so that waiting for all groups does not defeat election
-     * pacing.
+     * Waits for a replica to be ready without waking the replica, so that waiting for all groups does not defeat
+     * election pacing.
      */
     private void awaitReady(Replica replica, ReadyRequest ready) {
         if (replica.sleep().phase == SleepState.Phase.ASLEEP) {
@@ -309,7 +314,7 @@ public final class RequestRouter {
         }
         ReplicaHandle handle = request instanceof RoutedRequest ? localHandle(request.groupId()) : null;
         if (handle != null && !((RoutedRequest<?>) request).acquirePermit(handle.limit())) {
-            return handle.busy();
+            return handle.busyError();
         }
         return tryEnqueue(WAITING_FOR_LEADER, request.groupId(), new Entry(request, "", handle));
     }
@@ -414,7 +419,7 @@ public final class RequestRouter {
     }
 
     private void pollLookups() {
-        for (long groupId : lookup.running()) {
+        for (long groupId : lookup.groupsBeingLookedUp()) {
             endLookupIfUnused(groupId);
             Replica replica = groups.find(groupId);
             if (replica != null && !replica.handle().isRemoved()) {
@@ -429,7 +434,7 @@ public final class RequestRouter {
         onLookup(response.groupId(), lookup.onResponse(response, fromHost));
     }
 
-    /** A peer reports that the group was destroyed. */
+    /** Called when a peer reports that the group was destroyed. */
     public void onDestroyed(long groupId) {
         lookup.evict(groupId);
         failLookup(groupId, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
@@ -477,14 +482,15 @@ public final class RequestRouter {
         if (response instanceof HostResponse.Failed failed) {
             fail(request, ForwardedFailure.toException(failed, request.groupId()));
         } else if (request instanceof ChunkRequest) {
-            Forwarding.complete(request, response); // its callback belongs to this worker
+            // A chunk request's callback must run on this worker.
+            Forwarding.complete(request, response);
         } else {
             request.future().releasePermit();
             userCode.run(() -> Forwarding.complete(request, response));
         }
     }
 
-    /** The responses of that host will not arrive, because its connection broke. */
+    /** Called when responses from that host will not arrive, because its connection broke. */
     public void onResponsesLost(String hostId) {
         for (Entry entry : table.takeIf(FORWARDED, each -> each.host().equals(hostId))) {
             fail(entry.request(), RoutingErrors.connectionLost(hostId));
@@ -494,10 +500,10 @@ public final class RequestRouter {
     public void onUnreachable(String hostId) {
         onResponsesLost(hostId);
         lookup.evictHost(hostId);
-        lookup.running().forEach(groupId -> onLookup(groupId, lookup.onUnreachable(groupId, hostId)));
+        lookup.groupsBeingLookedUp().forEach(groupId -> onLookup(groupId, lookup.onUnreachable(groupId, hostId)));
     }
 
-    /** The transport did not accept these requests. */
+    /** Called when the transport did not accept these requests. */
     public void onUnsent(LongArrayList requestIds) {
         List<Entry> unsent = new ArrayList<>(0);
         requestIds.forEachOrderedLong(requestId -> unsent.addAll(table.take(FORWARDED, requestId)));
@@ -507,11 +513,15 @@ public final class RequestRouter {
 
     // ---- failures and deadlines -------------------------------------------------------------------------------------
 
-    /** Fails a request, or queues it again if it had no effect, failed only for lack of a leader, and may wait. */
+    /**
+     * Fails a request. The request is requeued instead if it had no effect, failed only for lack of a leader, and is
+     * allowed to wait.
+     */
     public void fail(Request request, FlotillaException cause) {
         lookup.evict(request.groupId()); // the leader may be cut off, stopped or gone
         if (request instanceof ChunkRequest) {
-            request.reject(cause); // its callback belongs to this worker
+            // This request's callback must run on this worker.
+            request.reject(cause);
         } else if (!RoutingErrors.lacksLeader(request, cause) || !mayWaitForLeader(request) || isExpired(request)) {
             userCode.fail(request, cause);
         } else {
@@ -558,7 +568,7 @@ public final class RequestRouter {
             Request request = Objects.requireNonNull(table.first(TRANSFER_QUEUED, position))
                     .request();
             if (isExpired(request)) {
-                return; // the next poll fails it
+                return; // the next poll fails the expired request
             }
             table.take(TRANSFER_QUEUED, position);
             dispatch(request);

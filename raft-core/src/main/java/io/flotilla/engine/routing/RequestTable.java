@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that wait in a {@link RequestRouter}. Each is in exactly one {@link State}, in a FIFO queue that a key
- * selects. Owned by the step worker.
+ * The requests that wait in a {@link RequestRouter}. Each is in exactly one {@link State}, which has one FIFO queue per
+ * key. Owned by the step worker.
  */
 final class RequestTable {
     /** What a request waits for. */
@@ -23,7 +23,7 @@ final class RequestTable {
         LOOKING_UP_LEADER,
         /** Sent to another host, whose response is outstanding. The key is the request id. */
         FORWARDED,
-        /** A leadership transfer that waits for earlier ones. The key is its position. */
+        /** A leadership transfer that waits for earlier ones. The key is its position in the queue. */
         TRANSFER_QUEUED,
         /** A pause before a retry, which ends at the deadline. The key is 0. */
         PAUSED
@@ -91,7 +91,7 @@ final class RequestTable {
     List<Entry> take(State state, long key) {
         Queues queues = queues(state);
         List<Entry> queue = queues.byKey.remove(key);
-        return queue == null ? List.of() : removed(queues, queue);
+        return queue == null ? List.of() : onRemoved(queues, queue);
     }
 
     /** Removes the matching entries, in the order of their keys. */
@@ -102,7 +102,7 @@ final class RequestTable {
             queue.removeIf(entry -> matches.test(entry) && taken.add(entry));
             return queue.isEmpty();
         });
-        return removed(queues, taken);
+        return onRemoved(queues, taken);
     }
 
     /** Removes up to {@code limit} entries whose deadline has passed. */
@@ -123,7 +123,7 @@ final class RequestTable {
         });
     }
 
-    private List<Entry> removed(Queues queues, List<Entry> entries) {
+    private List<Entry> onRemoved(Queues queues, List<Entry> entries) {
         queues.count -= entries.size();
         size -= entries.size();
         return entries;

@@ -10,7 +10,7 @@ import io.flotilla.request.MemoryLimit;
  * The host-wide parts that routing needs.
  *
  * @param remoteLimit limits host calls, and requests for groups that have no local replica
- * @param maxTransfers the most leadership transfers that a step worker has in progress for callers
+ * @param maxTransfers the maximum number of leadership transfers that a step worker has in progress for callers
  */
 public record RoutingContext(
         Peers peers,

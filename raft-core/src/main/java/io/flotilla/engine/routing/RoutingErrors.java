@@ -12,7 +12,7 @@ public final class RoutingErrors {
 
     /**
      * Whether a request had no effect, and failed only because it found no reachable leader. For a transfer, {@code
-     * LeadershipLost} instead means that a leader tried it.
+     * LeadershipLost} instead means that a leader attempted the transfer.
      */
     static boolean lacksLeader(Request request, FlotillaException cause) {
         return cause instanceof FlotillaException.NoLeader

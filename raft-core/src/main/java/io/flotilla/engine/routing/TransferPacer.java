@@ -26,7 +26,9 @@ final class TransferPacer {
         return running.size() < limit;
     }
 
-    /** Counts the transfer if it will start an election. Returns false if it has to wait. */
+    /**
+     * Counts the transfer against the limit if it will start an election. Returns false if the transfer has to wait.
+     */
     boolean tryStart(Replica replica, TransferRequest request, boolean othersWait) {
         if (replica.raft().role() != RoleKind.LEADER
                 || request.target() == replica.key().replicaId()

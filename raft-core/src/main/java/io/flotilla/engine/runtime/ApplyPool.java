@@ -20,16 +20,16 @@ import org.slf4j.LoggerFactory;
  * A thread pool with a shared queue for user code. Separate pools apply entries and complete futures, run lookups, and
  * take snapshots. A replica submits one task at a time, so any thread can run any task.
  *
- * <p>{@link #watch} detects a task that hangs, reports its owner as STUCK, and starts a replacement thread, up to a
- * limit. A replaced thread exits when its task returns.
+ * <p>{@link #checkForStuckTasks} detects a task that hangs, reports its owner as STUCK, and starts a replacement
+ * thread, up to a limit. A replaced thread exits when its task returns.
  */
 public final class ApplyPool {
     private static final Logger LOG = LoggerFactory.getLogger(ApplyPool.class);
-    /** Further tasks are buffered by the step workers. */
+    /** The maximum number of queued tasks. The step workers buffer any further tasks. */
     private static final int QUEUE_CAPACITY = 1 << 12;
 
     private final String role;
-    /** Names a stuck task that belongs to no replica. */
+    /** The name used to report a stuck task that belongs to no replica. */
     private final String taskName;
 
     private final long stuckNs;
@@ -38,7 +38,7 @@ public final class ApplyPool {
     private final AtomicInteger idle = new AtomicInteger();
     /** Copy on write, under this pool's lock. */
     private volatile ApplyWorker[] workers;
-    /** The threads that were added in place of stuck ones. */
+    /** The number of threads that were started to replace stuck threads. */
     private int replaced;
 
     private int started;
@@ -72,7 +72,7 @@ public final class ApplyPool {
         }
     }
 
-    /** Queues a task; false if the queue is full or the pool has stopped. Any thread. */
+    /** Queues a task; false if the queue is full or the pool has stopped. Thread safe. */
     public boolean offer(Runnable work) {
         if (stopped || !queue.offer(work)) {
             return false;
@@ -111,7 +111,8 @@ public final class ApplyPool {
             }
         }
         ended = cause;
-        VarHandle.fullFence(); // a concurrent offer is seen here, or it sees that the pool has ended
+        // Either this thread sees a concurrently offered task, or the offering thread sees that the pool has ended.
+        VarHandle.fullFence();
         abandonQueued(cause);
         return inTime;
     }
@@ -136,19 +137,19 @@ public final class ApplyPool {
     }
 
     /** Looks for tasks that have run for too long. Called periodically by step workers. */
-    public synchronized void watch(long nowNs) {
+    public synchronized void checkForStuckTasks(long nowNs) {
         for (ApplyWorker worker : workers) {
-            worker.watch(nowNs);
+            worker.checkForStuckTasks(nowNs);
         }
     }
 
-    /** The number of queued tasks. Any thread. */
-    public int waiting() {
+    /** The number of queued tasks. Thread safe. */
+    public int queuedCount() {
         return queue.size();
     }
 
-    /** Describes each stuck task. Any thread. */
-    public List<String> stuck() {
+    /** Describes each stuck task. Thread safe. */
+    public List<String> describeStuckTasks() {
         List<String> text = new ArrayList<>(0);
         for (ApplyWorker worker : workers) {
             String stuck = worker.stuck;
@@ -175,7 +176,7 @@ public final class ApplyPool {
         }
     }
 
-    private boolean replace() {
+    private boolean startReplacementThread() {
         AgentRunner by = runner;
         AgentRunner.FailureListener listener = onFailure;
         if (replaced == Limits.MAX_REPLACED_THREADS || stopped || by == null || listener == null) {
@@ -190,7 +191,7 @@ public final class ApplyPool {
         return true;
     }
 
-    private synchronized void leave(ApplyWorker worker) {
+    private synchronized void removeWorker(ApplyWorker worker) {
         replaced--;
         List<ApplyWorker> all = new ArrayList<>(List.of(workers));
         all.remove(worker);
@@ -208,7 +209,7 @@ public final class ApplyPool {
         private volatile @Nullable Runnable current;
         /** Describes the running task if it is stuck. */
         private volatile @Nullable String stuck;
-        /** Another thread has replaced it, so it exits when its task returns. */
+        /** Whether a replacement thread was started. If so, this thread exits when its task returns. */
         private volatile boolean retired;
         /** The task that ran at the last check, with its start and progress. Guarded by the pool's lock. */
         private @Nullable Runnable seen;
@@ -222,17 +223,17 @@ public final class ApplyPool {
 
         @Override
         public int doWork() {
-            EngineThreads.enter();
+            EngineThreads.markCurrentThread();
             try {
                 return runIteration();
             } finally {
-                EngineThreads.leave();
+                EngineThreads.unmarkCurrentThread();
             }
         }
 
         private int runIteration() {
             if (retired) {
-                leave(this);
+                removeWorker(this);
                 stop(0);
                 return 0;
             }
@@ -262,7 +263,8 @@ public final class ApplyPool {
                 }
                 current = work;
                 work.run();
-                Thread.interrupted(); // a flag that user code has set must not reach another group's code
+                // An interrupt flag set by user code must not reach another group's code.
+                Thread.interrupted();
                 current = null;
                 if (stuck != null) {
                     publishReturn(work);
@@ -272,7 +274,7 @@ public final class ApplyPool {
             return done;
         }
 
-        private void watch(long nowNs) {
+        private void checkForStuckTasks(long nowNs) {
             Runnable now = current;
             long progress = now instanceof GroupWork work ? work.progress() : 0;
             if (now == null || now != seen || progress != seenProgress) {
@@ -293,7 +295,7 @@ public final class ApplyPool {
             if (now instanceof GroupWork work) {
                 work.handle().publishStuck(text);
             }
-            retired = replace();
+            retired = startReplacementThread();
             if (retired && now instanceof GroupWork work) {
                 work.releaseThread();
             }
@@ -302,7 +304,8 @@ public final class ApplyPool {
                     text,
                     retired ? "started a replacement thread" : "the limit of replacement threads is reached");
             if (current != now) {
-                publishReturn(now); // it returned in the meantime, and may have missed the mark
+                // The task has returned in the meantime, possibly before it was marked as stuck.
+                publishReturn(now);
             }
         }
 

@@ -58,18 +58,20 @@ public final class CallbackExecutor {
     }
 
     /** Submits the buffered tasks again. */
-    public void retry() {
+    public void resubmitBuffered() {
         while (!waiting.isEmpty() && applyPool.offer(waiting.getFirst())) {
             waiting.removeFirst();
         }
     }
 
     /** The number of buffered tasks. */
-    public int waiting() {
+    public int bufferedCount() {
         return waiting.size();
     }
 
-    /** The worker has stopped, so nothing will be retried. Answers the callers of buffered and later tasks. */
+    /**
+     * Called when the worker has stopped, so nothing will be retried. Answers the callers of buffered and later tasks.
+     */
     public void end(FlotillaException cause) {
         ended = cause;
         List<Runnable> buffered = List.copyOf(waiting);
@@ -77,7 +79,10 @@ public final class CallbackExecutor {
         buffered.forEach(work -> ApplyPool.abandon(work, cause));
     }
 
-    /** Returns a future that follows {@code done}, which the owning worker has yet to complete. Any thread. */
+    /**
+     * Returns a future that completes with the result of {@code done}. The owning worker must complete {@code done}
+     * later. Thread safe.
+     */
     public <T extends @Nullable Object> CompletableFuture<T> relay(CompletableFuture<T> done) {
         CompletableFuture<T> result = new CallerFuture<>();
         var unused = done.whenComplete((value, cause) -> {

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The threads that hash state for consistency checks. They run nothing else, so slow hashes delay only other hashes.
- * They start with the first hash. Thread safe.
+ * The threads start when the first hash task arrives. Thread safe.
  */
 public final class HashThreads {
     private static final int THREADS = 2;
-    /** A large state takes long to hash. */
+    /** A hash task counts as stuck after this long. The limit is high because a large state is slow to hash. */
     private static final long STUCK_NS = 600_000_000_000L;
 
     private final ApplyPool pool;
@@ -30,7 +30,10 @@ public final class HashThreads {
         starter = () -> pool.start(runner, onFailure);
     }
 
-    /** Queues a hash, which is dropped if {@link #stop} comes first. Returns false if the queue is full or stopped. */
+    /**
+     * Queues a hash task, which is dropped if {@link #stop} is called before it runs. Returns false if the queue is
+     * full or stopped.
+     */
     public synchronized boolean offer(Runnable hash) {
         if (stopped) {
             return false;
@@ -47,14 +50,14 @@ public final class HashThreads {
         });
     }
 
-    /** Looks for hashes that do not return. Called periodically by step workers. */
-    public void watch(long nowNs) {
-        pool.watch(nowNs);
+    /** Looks for stuck hash tasks. Called periodically by step workers. */
+    public void checkForStuckTasks(long nowNs) {
+        pool.checkForStuckTasks(nowNs);
     }
 
-    /** Describes each hash that does not return. */
-    public List<String> stuck() {
-        return pool.stuck();
+    /** Describes each stuck hash task. */
+    public List<String> describeStuckTasks() {
+        return pool.describeStuckTasks();
     }
 
     /** Stops the threads. Returns false if a hash is still running after {@code timeoutMs}. */

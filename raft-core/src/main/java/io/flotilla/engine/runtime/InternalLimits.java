@@ -10,10 +10,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param maxMessageBytes replaces {@link Limits#MAX_MESSAGE_BYTES}
  * @param maxSessions replaces {@link Limits#MAX_SESSIONS}
- * @param pacedRounds per step worker: the paced heartbeat rounds in one interval, the leadership transfers in progress, and the elections in progress for which callers wait
- * @param groupsInProgress the groups of a step worker that may work on requests at the same time
- * @param manyAwake the awake replicas of a step worker above which it maintains them less often and runs them in batches
- * @param logBlocks the log blocks that the awake in-memory groups of a host share before they take snapshots
+ * @param pacedRounds the limit, per step worker, on each of: the paced heartbeat rounds in one interval, the leadership
+ *     transfers in progress, and the elections in progress for which callers wait
+ * @param groupsInProgress how many groups of a step worker may work on requests at the same time
+ * @param manyAwake if a step worker has more awake replicas than this, it maintains them less often and runs them in
+ *     batches
+ * @param logBlocks how many log blocks the awake in-memory groups of a host may hold in total before they take
+ *     snapshots
  * @param maxLogBytes a further limit on {@link MemoryShares#logEntries}
  * @param support whether awake groups may rely on pulses; without it, a host behaves like release 0.3
  */
@@ -39,7 +42,7 @@ public record InternalLimits(
         InternalLimits internalLimits();
     }
 
-    /** Returns the limits of a host that runs on {@code runner}, which is null for the default one. */
+    /** Returns the limits of a host that runs on {@code runner}, which is null for the default runner. */
     public static InternalLimits of(@Nullable AgentRunner runner) {
         return runner instanceof Source source ? source.internalLimits() : PRODUCTION;
     }

@@ -6,8 +6,8 @@ import io.flotilla.spi.Clock;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The threads that take snapshots. A host runs at most one snapshot per thread, so an admitted snapshot starts
- * immediately and its group never waits for another. Thread safe.
+ * The threads that take snapshots. A host runs at most one snapshot per thread, so a snapshot with a reserved thread
+ * starts immediately and its group never waits for another group's snapshot. Thread safe.
  */
 public final class SnapshotThreads {
     /** A snapshot counts as stuck after this long without a written byte. A large state can take long. */

@@ -3,7 +3,10 @@ package io.flotilla.engine.runtime;
 import io.flotilla.spi.RandomSource;
 import java.security.SecureRandom;
 
-/** A small fast generator (Steele, Lea and Flood, "SplitMix64"); for spreading timers, not for secrets. Owned by one thread. */
+/**
+ * A small fast generator (Steele, Lea and Flood, "SplitMix64"); for spreading timers, not for secrets. Owned by one
+ * thread.
+ */
 public final class SplitMixRandom implements RandomSource {
     private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
 

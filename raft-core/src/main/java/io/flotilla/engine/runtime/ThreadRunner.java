@@ -70,7 +70,8 @@ public final class ThreadRunner implements AgentRunner {
         }
 
         private void idle() {
-            Thread.interrupted(); // park returns at once while user code has left the flag set
+            // Clear the interrupt flag: if user code left it set, park would return at once.
+            Thread.interrupted();
             if (state.compareAndSet(BUSY, PARKED)) {
                 long deadline = agent.nextDeadlineNs();
                 if (deadline == Long.MAX_VALUE) {

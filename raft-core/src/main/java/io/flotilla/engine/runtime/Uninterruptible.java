@@ -9,7 +9,7 @@ public final class Uninterruptible {
     private Uninterruptible() {}
 
     /**
-     * Repeats {@code wait} for as long as it is ended by an interrupt, then restores the interrupt flag.
+     * Repeats {@code wait} each time it is interrupted, then restores the interrupt flag.
      *
      * @param wait takes the remaining milliseconds; returns false on a timeout, or on an interrupt with the flag set
      */

@@ -13,7 +13,7 @@ final class SendRate {
     private static final double NS_PER_SECOND = 1e9;
 
     private final long bytesPerSecond;
-    /** When all admitted chunks will have been sent at the configured rate. */
+    /** When all chunks counted so far will have been sent at the configured rate. */
     private long freeAtNs;
 
     private boolean used;
@@ -22,12 +22,12 @@ final class SendRate {
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** The largest chunk. It bounds how long other frames wait on the connection. */
+    /** The maximum chunk size in bytes. It bounds how long other frames wait on the connection. */
     int chunkBytes() {
         return (int) Math.max(MIN_CHUNK_BYTES, Math.min(MAX_CHUNK_BYTES, bytesPerSecond / CHUNKS_PER_SECOND));
     }
 
-    /** Counts a chunk, and returns how long it has to wait. */
+    /** Counts a chunk against the rate, and returns the nanoseconds to wait before sending it. */
     synchronized long waitNs(int bytes, long nowNs) {
         if (bytesPerSecond == Long.MAX_VALUE) {
             return 0;

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Chunks are requested and stored one at a time. The complete, durable and verified file goes to
  * {@link SnapshotInstaller}. If a chunk does not arrive, data is corrupt or the disk is full, the transfer pauses until
- * the next offer. An offer of the same file resumes it; any other starts a new transfer.
+ * the next offer. An offer of the same file resumes the transfer; any other offer starts a new transfer.
  */
 public final class SnapshotFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
@@ -62,7 +62,8 @@ public final class SnapshotFetcher {
     }
 
     /**
-     * Starts or resumes a transfer, unless it is in flight or the host is at its limit. The leader repeats its offer.
+     * Starts or resumes a transfer, unless it is in flight or the host is at its limit of concurrent transfers. The
+     * leader repeats its offer.
      */
     public void begin(Replica replica, SnapshotOffer offer, String fromHost) {
         if (!replica.handle().isWitness()) {
@@ -70,7 +71,7 @@ public final class SnapshotFetcher {
         }
     }
 
-    /** Installs a snapshot without state that the leader has sent to a witness. */
+    /** Installs the metadata-only snapshot that a leader sends to a witness. */
     public void onWitnessSnapshot(HostRequest.WitnessSnapshot sent, String fromHost) {
         Replica replica = groups.find(sent.groupId(), sent.groupUid());
         if (replica != null
@@ -87,13 +88,17 @@ public final class SnapshotFetcher {
                     sent.term(),
                     sent.file().length,
                     sent.checksum());
-            begin(replica, offer, fromHost, download -> transfers.run(() -> store(download, sent.file())));
+            begin(
+                    replica,
+                    offer,
+                    fromHost,
+                    download -> transfers.submitFileIo(() -> storeChunk(download, sent.file())));
         }
     }
 
     private void begin(Replica replica, SnapshotOffer offer, String fromHost, Consumer<Download> fetch) {
         Download known = byGroup.get(offer.groupId());
-        if (!groups.isHere(replica)
+        if (!groups.contains(replica)
                 || replica.isInstalling()
                 || (known != null && (known.isInFlight() || known.isBackingOff(timers.nowNs())))
                 || !transfers.incoming().take(slotOf(replica), timers.nowNs())) {
@@ -129,7 +134,7 @@ public final class SnapshotFetcher {
                 + " of " + download.offer().length() + " bytes");
         var unused = requestChunk(download, received).whenComplete((bytes, cause) -> {
             if (bytes != null) {
-                transfers.run(() -> store(download, bytes));
+                transfers.submitFileIo(() -> storeChunk(download, bytes));
             } else {
                 pause(download, false, "a chunk was not received: " + (cause == null ? "" : cause.getMessage()));
             }
@@ -147,10 +152,10 @@ public final class SnapshotFetcher {
     }
 
     /** Runs on a file I/O thread. */
-    private void store(Download download, byte[] bytes) {
+    private void storeChunk(Download download, byte[] bytes) {
         IOException failure = null;
         try {
-            download.clear();
+            download.deleteAbandonedFile();
             download.file.add(bytes);
         } catch (IOException e) {
             failure = e;
@@ -160,10 +165,10 @@ public final class SnapshotFetcher {
         inbox.post(new WorkerEvent.ChunkStored(download, failure));
     }
 
-    /** A chunk was written, unless {@code failure} is set. */
+    /** Called when the write of a chunk has ended. {@code failure} is null on success. */
     public void onStored(Download download, @Nullable IOException failure) {
         Replica replica = download.replica;
-        if (byGroup.get(download.offer().groupId()) != download || !groups.isHere(replica)) {
+        if (byGroup.get(download.offer().groupId()) != download || !groups.contains(replica)) {
             discard(download);
         } else if (failure != null) {
             pause(download, true, failure.toString());
@@ -187,7 +192,7 @@ public final class SnapshotFetcher {
         if (mismatch != null) {
             LOG.error("{} received a snapshot that is {}: {}", replica.key(), mismatch, header);
             pause(download, true, "the snapshot was " + mismatch);
-            transfers.run(download.file::discard);
+            transfers.submitFileIo(download.file::discard);
         } else if (replica.failure() != null || !replica.raft().lacks(header.index(), header.term())) {
             // The log caught up during the transfer, and the leader may count on those entries.
             discard(download);
@@ -236,14 +241,14 @@ public final class SnapshotFetcher {
             if (!download.isInFlight()
                     && (download.pausedForNs(timers.nowNs()) > MAX_PAUSE_NS || !isNeeded(download))) {
                 discard(download);
-                groups.touchIfHere(download.replica); // a sleeping replica does not refresh its status
+                groups.touchIfPresent(download.replica); // a sleeping replica does not refresh its status
             }
         }
     }
 
     /** False once the replica is gone, or has caught up from the log of another leader. */
     private boolean isNeeded(Download download) {
-        return groups.isHere(download.replica)
+        return groups.contains(download.replica)
                 && download.replica
                         .raft()
                         .lacks(download.offer().index(), download.offer().indexTerm());
@@ -255,14 +260,14 @@ public final class SnapshotFetcher {
             download.replica.overrideStatus(null);
             download.replica.handle().publishSnapshotFailure(null);
         }
-        transfers.run(() -> {
-            download.clear();
+        transfers.submitFileIo(() -> {
+            download.deleteAbandonedFile();
             download.file.discard();
         });
     }
 
-    /** The worker has stopped. Partial files are deleted at the next start. */
-    public void end() {
+    /** Called when the worker has stopped. Partial files are deleted at the next start. */
+    public void close() {
         byGroup.clear();
     }
 

@@ -40,9 +40,9 @@ import org.jspecify.annotations.Nullable;
  *   4 The state machine finishes restoring the snapshot, and the replica resumes.
  * </pre>
  *
- * <p>The temporary replica votes and accepts entries, which the group may need if other members fail. It never leads, applies
- * entries or takes snapshots. After a crash before step 2, the replica restarts from its old log. After a later crash,
- * the snapshot is restored again, regardless of the state machine's own data.
+ * <p>The temporary replica votes and accepts entries, which the group may need if other members fail. It never leads,
+ * applies entries or takes snapshots. After a crash before step 2, the replica restarts from its old log. After a later
+ * crash, the snapshot is restored again, regardless of the state machine's own data.
  */
 public final class SnapshotInstaller {
     /** The pause after a failed restore; doubled each time. */
@@ -61,7 +61,7 @@ public final class SnapshotInstaller {
         final SnapshotHeader header;
         final SnapshotRecord record;
         boolean writing;
-        /** The state of the log after the snapshot; null until that is durable. */
+        /** The state of the log after the snapshot; null until that state is durable. */
         @Nullable
         InitialState next;
 
@@ -89,7 +89,7 @@ public final class SnapshotInstaller {
     private final StartingReplicas starting;
     private final PendingWrites writes;
     private final ReplicaServices services;
-    private final SnapshotScheduler saves;
+    private final SnapshotScheduler snapshotScheduler;
     private final TemporaryReplicas temporaryReplicas;
     private final RequestRouter router;
     private final TreeMap<Long, Install> byGroup = new TreeMap<>();
@@ -101,7 +101,7 @@ public final class SnapshotInstaller {
             StartingReplicas starting,
             PendingWrites writes,
             ReplicaServices services,
-            SnapshotScheduler saves,
+            SnapshotScheduler snapshotScheduler,
             TemporaryReplicas temporaryReplicas,
             RequestRouter router) {
         this.transfers = transfers;
@@ -109,7 +109,7 @@ public final class SnapshotInstaller {
         this.groups = groups;
         this.writes = writes;
         this.services = services;
-        this.saves = saves;
+        this.snapshotScheduler = snapshotScheduler;
         this.temporaryReplicas = temporaryReplicas;
         this.router = router;
         this.starting = starting;
@@ -142,10 +142,11 @@ public final class SnapshotInstaller {
             }
             if (install.replica.failure() == null) {
                 install.writing = true;
-                writes.afterAll(() -> replaceLog(install));
-            } else { // its state machine failed in its last task, so it stays visible as a disabled replica
+                writes.whenAllDurable(() -> replaceLog(install));
+            } else {
+                // The state machine failed in its last task, so the replica stays visible, but disabled.
                 remove(install.record.groupId());
-                saves.delete(install.record.name());
+                snapshotScheduler.delete(install.record.name());
                 groups.add(install.replica);
             }
         }
@@ -184,7 +185,7 @@ public final class SnapshotInstaller {
         SnapshotRecord before = handle.snapshot();
         handle.publishSnapshot(install.record);
         if (before != null) {
-            saves.delete(before.name());
+            snapshotScheduler.delete(before.name());
         }
         Control.Stop stop = install.stop;
         if (stop != null) {
@@ -198,7 +199,7 @@ public final class SnapshotInstaller {
     }
 
     private void recover(Install install, InitialState next) {
-        install.failed = !transfers.recover(new Recovery(install.replica.handle(), next, events));
+        install.failed = !transfers.submitRecovery(new Recovery(install.replica.handle(), next, events));
     }
 
     /** Restores a state machine from the snapshot. */
@@ -228,7 +229,7 @@ public final class SnapshotInstaller {
         }
     }
 
-    /** The old state machine is released, so its successor can be created. */
+    /** Called when the old state machine is released, so its successor can be created. */
     public void onReleased(ReplicaHandle handle) {
         Install install = byGroup.get(handle.key().groupId());
         if (install != null && install.next != null && install.replica.handle() == handle) {
@@ -247,12 +248,12 @@ public final class SnapshotInstaller {
     }
 
     /** Ends the install after a successful restore. Returns the temporary replica; null if there is none. */
-    public @Nullable Replica end(long groupId) {
+    public @Nullable Replica finishInstall(long groupId) {
         Install install = remove(groupId);
         return install == null ? null : groups.remove(groupId);
     }
 
-    /** Defers {@code stop} until the new log is durable, if that is being written. Returns whether it did. */
+    /** If the new log is being written, defers {@code stop} until the log is durable and returns true. */
     public boolean deferStop(Control.Stop stop) {
         Install install = byGroup.get(stop.groupId());
         if (install == null || !install.writing || install.next != null) {
@@ -271,11 +272,11 @@ public final class SnapshotInstaller {
         if (install.next != null) {
             return groups.remove(groupId);
         }
-        saves.delete(install.record.name());
+        snapshotScheduler.delete(install.record.name());
         return install.replica;
     }
 
-    /** The log store has failed, so no install will finish. */
+    /** Called when the log store has failed, so no install will finish. */
     public void onFenced(String reason) {
         byGroup.values().forEach(install -> {
             install.replica.handle().publishRole("failed", "failed: " + reason);

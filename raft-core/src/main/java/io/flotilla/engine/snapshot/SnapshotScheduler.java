@@ -75,20 +75,20 @@ public final class SnapshotScheduler {
         threads.run(new SnapshotWork(task, threads, inbox));
     }
 
-    /** The state is captured, so updates can continue. */
+    /** Called when the state is captured, so updates can continue. */
     public void onCaptured(SnapshotTask task) {
         task.replica().snapshots().onCaptured();
-        groups.touchIfHere(task.replica());
+        groups.touchIfPresent(task.replica());
     }
 
-    /** A snapshot task has finished. */
+    /** Called when a snapshot task has finished. */
     public void onSaved(SnapshotWork work, long nowNs) {
         SnapshotTask task = work.task();
         Replica replica = task.replica();
         boolean good = replica.snapshots().onSaved(task, nowNs);
-        groups.touchIfHere(replica);
+        groups.touchIfPresent(replica);
         if (!good) {
-            end(work, task.failure() == null ? task.name() : null);
+            finishTask(work, task.failure() == null ? task.name() : null);
             return;
         }
         SnapshotHeader header = task.header();
@@ -112,15 +112,15 @@ public final class SnapshotScheduler {
         replica.snapshots().onRecorded(work.task(), record);
         counters.onSnapshot();
         LOG.debug("{} took a snapshot: {}", replica.key(), record);
-        groups.touchIfHere(replica);
-        if (groups.isHere(replica) && replica.raft().role() == RoleKind.LEADER) {
+        groups.touchIfPresent(replica);
+        if (groups.contains(replica) && replica.raft().role() == RoleKind.LEADER) {
             groups.input(replica, new LocalInput.MatchDue()); // lets the members compact their logs
         }
-        end(work, before == null || before.name().equals(record.name()) ? null : before.name());
+        finishTask(work, before == null || before.name().equals(record.name()) ? null : before.name());
     }
 
     /** Releases the task's thread, after deleting {@code obsolete} unless that is null. */
-    private void end(SnapshotWork work, @Nullable String obsolete) {
+    private void finishTask(SnapshotWork work, @Nullable String obsolete) {
         if (obsolete == null) {
             work.releaseThread();
             onThreadFreed();
@@ -129,7 +129,7 @@ public final class SnapshotScheduler {
         deleteThen(obsolete, work::releaseThread);
     }
 
-    /** Deletes a snapshot file that no record names any more, as soon as a thread is free. */
+    /** Deletes a snapshot file that no record refers to any more, as soon as a thread is free. */
     public void delete(String obsolete) {
         obsoleteFiles.add(obsolete);
         deleteNext();
@@ -157,13 +157,14 @@ public final class SnapshotScheduler {
     }
 
     /**
-     * A thread may be free, so the first idle replica in the queue tries again. Busy ones retry when their task ends.
+     * Called when a snapshot thread may be free. The first idle replica in the queue tries again; busy replicas retry
+     * when their task ends.
      */
     public void onThreadFreed() {
         deleteNext();
         for (Replica replica = waiting.poll(); replica != null; replica = waiting.poll()) {
             // Skip a replica that has taken a thread since it was queued, or the rest would wait for the next period.
-            if (replica.setListed(WorkList.SNAPSHOT, false) && groups.isHere(replica) && replica.failure() == null) {
+            if (replica.setListed(WorkList.SNAPSHOT, false) && groups.contains(replica) && replica.failure() == null) {
                 groups.touch(replica);
                 if (!replica.isBusy()) {
                     return;

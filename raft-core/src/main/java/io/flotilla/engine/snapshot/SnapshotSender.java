@@ -39,7 +39,7 @@ public final class SnapshotSender {
         final SnapshotRecord record;
         final OutgoingSnapshot file;
         long usedNs;
-        /** The last chunk was sent, at {@link #usedNs}. */
+        /** Whether the last chunk was sent. If so, {@link #usedNs} is the time of sending. */
         boolean ended;
 
         Upload(Replica replica, String toHost, SnapshotRecord record, OutgoingSnapshot file) {
@@ -86,15 +86,15 @@ public final class SnapshotSender {
     }
 
     /**
-     * Whether a transfer to that host may start or continue. If not, it keeps its place in the queue while it keeps
-     * asking.
+     * Whether a transfer to that host may start or continue. If not, the transfer keeps its place in the queue as long
+     * as this call is repeated.
      */
     public boolean mayOffer(Replica replica, String toHost) {
         return transfers.outgoing().take(slotOf(replica, toHost), timers.nowNs());
     }
 
     /** The snapshot that the host has begun to fetch; null for none. */
-    public @Nullable SnapshotRecord begun(Replica replica, String toHost) {
+    public @Nullable SnapshotRecord snapshotInTransfer(Replica replica, String toHost) {
         for (Upload upload : uploads) {
             if (upload.isFor(replica, toHost)) {
                 return upload.record;
@@ -104,12 +104,12 @@ public final class SnapshotSender {
     }
 
     /** Serves the request for a chunk. */
-    public void accept(SnapshotChunk chunk, String toHost, Replica replica) {
+    public void serveChunk(SnapshotChunk chunk, String toHost, Replica replica) {
         Upload upload = find(chunk, toHost, replica);
         if (upload == null || chunk.offset() < 0) {
             refuse(chunk, toHost, replica.key() + " is not currently offering this snapshot");
         } else if (chunk.offset() >= upload.record.length()) {
-            transfers.run(() -> verify(upload, chunk));
+            transfers.submitFileIo(() -> verify(upload, chunk));
         } else if (!mayOffer(replica, toHost)) {
             refuse(chunk, toHost, "the host has reached its limit of concurrent snapshot transfers; try again");
         } else {
@@ -121,7 +121,7 @@ public final class SnapshotSender {
             }
             long waitNs = transfers.rate().waitNs(length(upload, chunk), timers.nowNs());
             if (waitNs == 0) {
-                transfers.run(() -> send(upload, chunk));
+                transfers.submitFileIo(() -> send(upload, chunk));
             } else {
                 waiting.add(new Waiting(upload, chunk, timers.nowNs() + waitNs));
             }
@@ -144,7 +144,7 @@ public final class SnapshotSender {
             return null;
         }
         if (known != null) {
-            end(known);
+            closeUpload(known);
         }
         Upload begun = new Upload(replica, toHost, newest, new OutgoingSnapshot(transfers.storage(), newest.name()));
         begun.usedNs = timers.nowNs();
@@ -178,8 +178,8 @@ public final class SnapshotSender {
     }
 
     /**
-     * The receiver found the snapshot damaged, although frames have checksums. Verifies the local file, which a
-     * restart may need.
+     * Called when the receiver found the snapshot damaged, although frames have checksums. Verifies the local file,
+     * which a restart may need.
      */
     private void verify(Upload upload, SnapshotChunk chunk) {
         try {
@@ -204,15 +204,15 @@ public final class SnapshotSender {
     public void onDamaged(Replica replica, SnapshotRecord record) {
         for (Upload upload : new ArrayList<>(uploads)) {
             if (upload.replica == replica && upload.record.equals(record)) {
-                end(upload);
+                closeUpload(upload);
             }
         }
         replica.snapshots().onDamaged(record);
-        groups.touchIfHere(replica);
+        groups.touchIfPresent(replica);
     }
 
     /** Whether chunks are delayed by the rate limit. */
-    public boolean anyWaiting() {
+    public boolean hasDelayedChunks() {
         return !waiting.isEmpty();
     }
 
@@ -221,7 +221,7 @@ public final class SnapshotSender {
         waiting.removeIf(next -> {
             boolean due = next.untilNs - timers.nowNs() <= 0;
             if (due) {
-                transfers.run(() -> send(next.upload, next.chunk));
+                transfers.submitFileIo(() -> send(next.upload, next.chunk));
             }
             return due;
         });
@@ -230,20 +230,20 @@ public final class SnapshotSender {
     /** Closes the files of transfers that have timed out, or whose replica has stopped. */
     public void runHousekeeping() {
         for (Upload upload : new ArrayList<>(uploads)) {
-            if (timers.nowNs() - upload.usedNs > MAX_PAUSE_NS || !groups.isHere(upload.replica)) {
-                end(upload);
+            if (timers.nowNs() - upload.usedNs > MAX_PAUSE_NS || !groups.contains(upload.replica)) {
+                closeUpload(upload);
             }
         }
     }
 
-    private void end(Upload upload) {
+    private void closeUpload(Upload upload) {
         uploads.remove(upload);
         transfers.outgoing().release(upload.slot());
-        transfers.run(upload.file::close);
+        transfers.submitFileIo(upload.file::close);
     }
 
-    /** The worker has stopped. */
-    public void end() {
+    /** Called when the worker has stopped. */
+    public void close() {
         uploads.forEach(upload -> upload.file.close());
         uploads.clear();
         waiting.clear();

@@ -13,7 +13,7 @@ import java.util.List;
  * write and restore snapshots. Thread safe.
  */
 public final class SnapshotTransfers {
-    /** Restoring a large state machine can take long. */
+    /** A task counts as stuck after this long. The limit is high because a large state machine is slow to restore. */
     private static final long STUCK_NS = 600_000_000_000L;
 
     private final SnapshotStorage storage;
@@ -28,7 +28,8 @@ public final class SnapshotTransfers {
         this.outgoing = new TransferSlots(limits.sent());
         this.incoming = new TransferSlots(limits.taken());
         this.rate = new SendRate(limits.bytesPerSecond());
-        // One more thread than can be busy verifying received files, so that chunks are still sent.
+        // One thread per incoming transfer, plus one so that chunks are still sent while the others verify received
+        // files.
         this.files = new ApplyPool("transfer", limits.taken() + 1, STUCK_NS, clock);
         this.recoveries = new ApplyPool("recovery", limits.taken(), STUCK_NS, clock);
     }
@@ -49,13 +50,13 @@ public final class SnapshotTransfers {
         return rate;
     }
 
-    /** Queues file I/O for one chunk, or the verification of one file. It does not run if the host is closing. */
-    void run(Runnable work) {
+    /** Queues file I/O for one chunk, or the verification of one file. The task does not run if the host is closing. */
+    void submitFileIo(Runnable work) {
         var unused = files.offer(work);
     }
 
     /** Queues the opening or recovery of a state machine; false if the queue is full or the host is closing. */
-    public boolean recover(Runnable recovery) {
+    public boolean submitRecovery(Runnable recovery) {
         return recoveries.offer(recovery);
     }
 
@@ -65,15 +66,15 @@ public final class SnapshotTransfers {
     }
 
     /** Looks for tasks that hang. */
-    public void watch(long nowNs) {
-        files.watch(nowNs);
-        recoveries.watch(nowNs);
+    public void checkForStuckTasks(long nowNs) {
+        files.checkForStuckTasks(nowNs);
+        recoveries.checkForStuckTasks(nowNs);
     }
 
     /** Describes each task that hangs. */
-    public List<String> stuck() {
-        List<String> text = files.stuck();
-        text.addAll(recoveries.stuck());
+    public List<String> describeStuckTasks() {
+        List<String> text = files.describeStuckTasks();
+        text.addAll(recoveries.describeStuckTasks());
         return text;
     }
 
@@ -84,6 +85,6 @@ public final class SnapshotTransfers {
 
     /** Whether restores or invitations wait for a thread. */
     public boolean hasQueuedRecoveries() {
-        return recoveries.waiting() > 0;
+        return recoveries.queuedCount() > 0;
     }
 }

@@ -9,7 +9,7 @@ import java.util.Map;
  * {@code take}; one that has not for 15 s can be evicted. Thread safe.
  */
 final class TransferSlots {
-    /** Longer than the timeout for one chunk. */
+    /** A transfer that has not called {@link #take} for this long can be evicted. Exceeds the timeout for one chunk. */
     private static final long EVICTION_TIMEOUT_NS = 15_000_000_000L;
 
     private final int count;
@@ -22,7 +22,7 @@ final class TransferSlots {
 
     /** Whether that transfer may start or continue. */
     synchronized boolean take(String transfer, long nowNs) {
-        queue.put(transfer, nowNs); // keeps its position
+        queue.put(transfer, nowNs); // an existing entry keeps its position
         int place = 0;
         for (Iterator<Map.Entry<String, Long>> all = queue.entrySet().iterator(); place < count && all.hasNext(); ) {
             Map.Entry<String, Long> next = all.next();
@@ -38,7 +38,7 @@ final class TransferSlots {
         return false;
     }
 
-    /** The transfer has finished or was abandoned. */
+    /** Frees the slot of a finished or abandoned transfer. */
     synchronized void release(String transfer) {
         queue.remove(transfer);
     }

@@ -33,7 +33,7 @@ public final class ActiveReplicas {
         void on(Replica replica, T argument, long nowNs);
     }
 
-    /** With more awake replicas than this, each is maintained only as often as logs are compacted. */
+    /** If more replicas than this are awake, replica maintenance runs only once per compaction interval. */
     private final int manyAwake;
 
     /** How many replicas stay in the CPU cache between their input and their processing: 32 in production. */
@@ -75,12 +75,12 @@ public final class ActiveReplicas {
 
     /** Whether there is memory for the entries of a message. If not, the message must be dropped. */
     public boolean hasMemoryFor(Replica replica, Message message) {
-        return memory.accepts(replica, message, replicas.size(), timers.nowNs());
+        return memory.hasCapacityFor(replica, message, replicas.size(), timers.nowNs());
     }
 
     /** Gives a replica a message that {@link #hasMemoryFor} has accepted. */
     public void receive(Replica replica, Message message) {
-        guarded(replica, message, Replica::onMessage);
+        runGuarded(replica, message, Replica::onMessage);
         if (message instanceof Message.Replicate && replica.sleep().isAwake()) {
             memory.onReceived(replica, replicas.size());
         }
@@ -134,7 +134,7 @@ public final class ActiveReplicas {
         process();
         replica.publishStatus(timers.protocolNowNs());
         removeFromAwake(replica);
-        replica.shrink();
+        replica.releaseBuffers();
         replica.sleep().phase = phase;
         replica.sleep().sinceNs = timers.protocolNowNs();
         replicaTimers.onInactive(replica);
@@ -152,8 +152,8 @@ public final class ActiveReplicas {
         return new ArrayList<>(byGroup.values());
     }
 
-    /** The number of replicas that are asleep or wait for their election. */
-    public int suspended() {
+    /** The number of replicas that are asleep or waiting for their election. */
+    public int suspendedCount() {
         return byGroup.size() - replicas.size();
     }
 
@@ -166,7 +166,7 @@ public final class ActiveReplicas {
             if (replica.sleep().isAwake()) {
                 removeFromAwake(replica);
             }
-            replica.sleep().phase = SleepState.Phase.AWAKE; // so that nothing resumes it
+            replica.sleep().phase = SleepState.Phase.AWAKE; // so that nothing resumes the replica
             policy.onGone(replica);
             replica.retire();
             replicaTimers.onInactive(replica);
@@ -175,7 +175,7 @@ public final class ActiveReplicas {
     }
 
     /** The number of awake replicas. */
-    public int count() {
+    public int awakeCount() {
         return replicas.size();
     }
 
@@ -209,13 +209,13 @@ public final class ActiveReplicas {
         return last;
     }
 
-    /** The replica of that incarnation of the group. */
+    /** Returns the group's replica if its group uid matches; otherwise null. */
     public @Nullable Replica find(long groupId, long groupUid) {
         Replica replica = find(groupId);
         return replica != null && replica.groupUid() == groupUid ? replica : null;
     }
 
-    public boolean isHere(Replica replica) {
+    public boolean contains(Replica replica) {
         return byGroup.get(replica.key().groupId()) == replica;
     }
 
@@ -224,7 +224,7 @@ public final class ActiveReplicas {
     /** Gives a local input to a replica, which is processed at the end of the iteration. */
     public void input(Replica replica, LocalInput input) {
         if (replica.failure() == null) {
-            guarded(replica, input, Replica::onInput);
+            runGuarded(replica, input, Replica::onInput);
             touch(replica);
         }
     }
@@ -240,8 +240,8 @@ public final class ActiveReplicas {
     }
 
     /** As {@link #touch}, for a replica that may have been removed. */
-    public void touchIfHere(Replica replica) {
-        if (isHere(replica)) {
+    public void touchIfPresent(Replica replica) {
+        if (contains(replica)) {
             touch(replica);
         }
     }
@@ -263,7 +263,7 @@ public final class ActiveReplicas {
     public void process() {
         for (int i = 0; i < touched.size(); i++) {
             Replica replica = touched.get(i);
-            guarded(replica, replica, (r, same, now) -> r.process(now));
+            runGuarded(replica, replica, (r, same, now) -> r.process(now));
             admission.onProcessed(replica);
             countMemory(replica);
             reschedule(replica);
@@ -293,24 +293,24 @@ public final class ActiveReplicas {
     public void onRange(WorkerEvent.Range range) {
         memory.onDelivered(range.blocks());
         Replica replica = range.replica();
-        if (!isHere(replica)) {
+        if (!contains(replica)) {
             return;
         }
         if (range.failure() != null) {
             replica.fail("its log cannot be read: " + range.failure(), null);
             return;
         }
-        guarded(replica, (r, now) -> r.onRange(range.member(), range.low(), range.blocks(), now));
+        runGuarded(replica, (r, now) -> r.onRange(range.member(), range.low(), range.blocks(), now));
         touch(replica);
     }
 
     /** Runs an operation on a replica. A broken invariant or a bug fails only that replica. */
-    public void guarded(Replica replica, Action action) {
-        guarded(replica, action, (r, what, now) -> what.on(r, now));
+    public void runGuarded(Replica replica, Action action) {
+        runGuarded(replica, action, (r, what, now) -> what.on(r, now));
     }
 
-    /** As {@link #guarded(Replica, Action)}, with an argument. */
-    public <T> void guarded(Replica replica, T argument, Input<T> input) {
+    /** As {@link #runGuarded(Replica, Action)}, with an argument. */
+    public <T> void runGuarded(Replica replica, T argument, Input<T> input) {
         if (!replica.sleep().isAwake()) {
             policy.wake(replica);
         }
@@ -335,7 +335,7 @@ public final class ActiveReplicas {
     }
 
     /** The error for the pending requests of a replica or host that stops. */
-    public static FlotillaException stopped(String what) {
+    public static FlotillaException stoppedError(String what) {
         return new FlotillaException.Stopped(Outcome.UNKNOWN, what + " is stopping");
     }
 
@@ -356,7 +356,9 @@ public final class ActiveReplicas {
         }
     }
 
-    /** Adds the pending work of the awake replicas. If many are awake, it is estimated from a sample of bounded size. */
+    /**
+     * Adds the pending work of the awake replicas. If many are awake, it is estimated from a sample of bounded size.
+     */
     public void reportGauges(Gauges gauges) {
         int stride = Math.max(1, (replicas.size() + manyAwake - 1) / manyAwake);
         gauges.add("log_memory_bytes", memory.heldBytes() + memory.readBytes());
@@ -373,9 +375,10 @@ public final class ActiveReplicas {
     }
 
     /**
-     * The number of leaked timers, which belong neither to an awake replica nor to a request at a suspended replica.
+     * The number of leaked timers. A timer is leaked if it belongs neither to an awake replica nor to a request at a
+     * suspended replica.
      */
-    public int timersLeftOver() {
+    public int leakedTimerCount() {
         return Math.max(0, replicaTimers.count() - replicas.size());
     }
 }

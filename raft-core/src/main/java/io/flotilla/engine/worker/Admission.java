@@ -11,11 +11,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Admits the requests in a step worker's inbox at the rate at which they finish. Owned by the step worker.
  *
- * <p>A limited number of groups work on requests at a time, so under overload the backlog stays here. The queues that
- * the protocol shares, in the network and before the log store, stay short. See {@link AdmissionSlots}.
+ * <p>A limited number of groups work on requests at a time, so under overload the backlog stays here. This keeps the
+ * shared network and log store queues short. See {@link AdmissionSlots}.
  *
- * <p>Once requests have waited for {@link #OVERLOAD_NS}, the worker queues only as many as it starts in a second, and refuses
- * the rest. It has room for one request per replica, unless starting those would take over {@link #MAX_QUEUE_SECONDS}.
+ * <p>Once requests have waited for {@link #OVERLOAD_NS}, the worker queues only as many as it starts in a second, and
+ * refuses the rest. The queue can still hold one request per replica, unless starting that many would take over
+ * {@link #MAX_QUEUE_SECONDS}.
  */
 public final class Admission {
     /** The interval at which the rate and the limit are updated. */
@@ -31,7 +32,8 @@ public final class Admission {
     private final int maxInProgress;
     private final AdmissionSlots slots;
     /**
-     * The requests that had to wait. They are moved out of the inbox so that their timeouts start and can be checked.
+     * The requests that had to wait. They are moved out of the inbox so that their timeouts start to run and can be
+     * checked.
      */
     private final RequestBacklog backlog = new RequestBacklog();
     /** The number of waiting requests at which proposals and reads are refused. */
@@ -57,15 +59,15 @@ public final class Admission {
 
     /** The number of groups with requests in progress. */
     int inProgress() {
-        return slots.taken();
+        return slots.takenCount();
     }
 
     /** The number of requests that wait for their admission. */
-    public int waiting() {
+    public int waitingCount() {
         return backlog.size();
     }
 
-    /** Queues a request of another host. Returns false if the inbox refuses it. */
+    /** Queues a request forwarded by another host. Returns false if the inbox refuses it. */
     public boolean queue(PeerRequest request) {
         boolean queued = inbox.offer(request);
         forwarded += queued ? 1 : 0;
@@ -73,7 +75,7 @@ public final class Admission {
     }
 
     /** Whether a proposal from another host may skip the inbox without overtaking an earlier request. */
-    public boolean isOpen() {
+    public boolean mayBypassQueue() {
         return forwarded == 0 && backlog.isEmpty() && inProgress() < maxInProgress;
     }
 
@@ -82,7 +84,10 @@ public final class Admission {
         return backlog.waitNs(timers.nowNs());
     }
 
-    /** Returns the next request, with its timeout running since its arrival; null if none waits or may start now. */
+    /**
+     * Returns the next request; null if no request is waiting or allowed to start now. The request's timeout counts
+     * from its arrival.
+     */
     public @Nullable Request take() {
         if (inProgress() >= maxInProgress && !backlog.isInBatch()) {
             return null;
@@ -104,8 +109,8 @@ public final class Admission {
     }
 
     /** Removes the waiting requests whose deadline has passed. */
-    public List<Request> takeLate() {
-        List<Request> late = backlog.removeLate(timers.nowNs());
+    public List<Request> takeExpired() {
+        List<Request> late = backlog.removeExpired(timers.nowNs());
         for (Request request : late) {
             forwarded -= request instanceof PeerRequest ? 1 : 0;
         }
@@ -116,7 +121,7 @@ public final class Admission {
     }
 
     /** The error for a request whose deadline has passed before its admission. */
-    public static FlotillaException timedOut(Request request) {
+    public static FlotillaException timeoutError(Request request) {
         return new FlotillaException.DeadlineExceeded(
                 Outcome.NOT_APPLIED,
                 "a request for group " + request.groupId() + " timed out in the queue of an overloaded host; back off");
@@ -172,7 +177,7 @@ public final class Admission {
     }
 
     /** Rejects the waiting requests, because the worker has stopped. */
-    public void end(FlotillaException cause) {
+    public void close(FlotillaException cause) {
         backlog.drain(request -> request.reject(cause));
     }
 }

@@ -5,30 +5,27 @@ import io.flotilla.replica.Replica;
 /**
  * Counts the groups of a step worker that work on requests. Owned by that worker.
  *
- * <p>A group's slot is freed when the group has applied an entry or has no request in progress. A slot also expires,
- * so that groups without a quorum do not block the others. The expiry time follows the time that groups take to
- * finish. If it were fixed, slow groups would count as stuck, and the work admitted in their place would make them
+ * <p>A group's slot is freed when the group has applied an entry or has no request in progress. A slot also expires, so
+ * that groups without a quorum do not block the others. The expiry time follows the time that groups take to finish. If
+ * the expiry time were fixed, slow groups would count as stuck, and the work admitted in their place would make them
  * slower still.
  */
 final class AdmissionSlots {
-    /** A slot expires at the end of the period after the one in which it was taken. A period is at least this long. */
+    /** The minimum length of a period. A slot taken in one period expires at the end of the next. */
     private static final long MIN_PERIOD_NS = 250_000_000L;
 
     /** If all slots are taken and no group finishes for at least this long, all slots expire. */
     private static final long MIN_STUCK_NS = 50_000_000L;
 
-    /** The upper limit of the period and of the time after which all slots expire. */
+    /** The upper limit for both the period and the no-progress timeout, after which all slots expire. */
     private static final long MAX_EXPIRY_NS = 1_000_000_000L;
 
-    /**
-     * The period and the time after which all slots expire are this multiple of {@link #durationNs}, within their
-     * limits.
-     */
+    /** The period and the no-progress timeout are {@link #durationNs} times this factor, clamped to their limits. */
     private static final int EXPIRY_FACTOR = 6;
 
     /**
-     * A sample above {@link #durationNs} raises that estimate by one step: the estimate divided by this, plus {@link
-     * #MIN_STEP_NS}.
+     * A sample above {@link #durationNs} raises that estimate by one step. A step is the estimate divided by this
+     * constant, plus {@link #MIN_STEP_NS}.
      */
     private static final int STEP_DIVISOR = 128;
 
@@ -48,7 +45,7 @@ final class AdmissionSlots {
     private int takenInThisPeriod;
     private int takenInLastPeriod;
 
-    /** When a slot was last free or freed. All times here are protocol times. */
+    /** The last time that a slot was available or was released. All times here are protocol times. */
     private long progressNs;
 
     /**
@@ -63,7 +60,7 @@ final class AdmissionSlots {
         this.periodStartNs = timers.protocolNowNs();
     }
 
-    int taken() {
+    int takenCount() {
         return takenInThisPeriod + takenInLastPeriod;
     }
 
@@ -86,12 +83,13 @@ final class AdmissionSlots {
         takenInLastPeriod -= nextPeriod(replica.slotPeriod) == period ? 1 : 0;
         replica.slotPeriod = 0;
         progressNs = timers.protocolNowNs();
-        if (replica.raft().leaderId() != 0) { // otherwise its requests have failed, which says nothing about the load
-            estimate(progressNs - replica.slotSinceNs);
+        // Without a leader, the replica's requests have failed, so their duration says nothing about the load.
+        if (replica.raft().leaderId() != 0) {
+            updateDurationEstimate(progressNs - replica.slotSinceNs);
         }
     }
 
-    private void estimate(long sampleNs) {
+    private void updateDurationEstimate(long sampleNs) {
         long stepNs = durationNs / STEP_DIVISOR + MIN_STEP_NS;
         durationNs = sampleNs > durationNs
                 ? Math.min(durationNs + stepNs, MAX_EXPIRY_NS)
@@ -102,7 +100,7 @@ final class AdmissionSlots {
     void expire() {
         long nowNs = timers.protocolNowNs();
         long expiryNs = Math.min(EXPIRY_FACTOR * durationNs, MAX_EXPIRY_NS);
-        if (taken() < count) {
+        if (takenCount() < count) {
             progressNs = nowNs;
         } else if (nowNs - progressNs >= Math.max(MIN_STUCK_NS, expiryNs)) {
             progressNs = nowNs;

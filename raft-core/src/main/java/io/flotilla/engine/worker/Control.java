@@ -34,22 +34,28 @@ public sealed interface Control {
     /** Stops a replica. {@code done} gets the state to restart from; null if the state in memory cannot be trusted. */
     record Stop(long groupId, CompletableFuture<@Nullable InitialState> done) implements Control {}
 
-    /** A state machine failed to restore a received snapshot. */
+    /** Reports that a state machine failed to restore a received snapshot. */
     record NotRecovered(ReplicaHandle handle, String reason) implements Control {}
 
-    /** The old state machine of a replica has no more calls in progress, so the snapshot install can continue. */
+    /**
+     * Reports that the old state machine of a replica has no more calls in progress, so the snapshot install can
+     * continue.
+     */
     record Released(ReplicaHandle handle) implements Control {}
 
     /** Writes a metadata record. {@code durable} is completed on the step worker. */
     record Save(WriteBatch.RecordWrite write, CompletableFuture<@Nullable Void> durable) implements Control {}
 
-    /** Starts to drain. {@code done} gets the groups that no other voter can take over, or that are left at the timeout. */
+    /**
+     * Starts to move leaderships to other hosts. {@code done} gets the groups still led here, because no other voter
+     * could take over or the timeout expired.
+     */
     record Drain(long timeoutNs, CompletableFuture<List<Long>> done) implements Control {}
 
     /** Ends a drain. */
     record Undrain() implements Control {}
 
-    /** The host did not act on an invitation, so the next one is reported again. */
+    /** The host did not act on an invitation, so the next invitation is reported again. */
     record Declined(long groupId) implements Control {}
 
     /** Deletes a stopped replica, and its snapshot file unless that is null. */

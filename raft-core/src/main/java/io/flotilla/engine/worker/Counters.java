@@ -20,36 +20,36 @@ public final class Counters implements RaftObserver {
     private final Gauges load = new Gauges();
 
     /** The gauges of the worker's pending work. */
-    public Gauges load() {
+    public Gauges gauges() {
         return load;
     }
 
-    /** ReadIndex rounds begun by leaders here. */
+    /** The number of ReadIndex rounds that this worker's leaders have started. */
     public long readRounds() {
         return readRounds.get();
     }
 
-    /** Elections and pre-votes begun here. */
+    /** The number of elections and pre-votes that this worker's replicas have started. */
     public long campaigns() {
         return campaigns.get();
     }
 
-    /** Changes of leader, role or term seen by replicas here. */
+    /** The number of leader, role or term changes that this worker's replicas have seen. */
     public long leaderChanges() {
         return leaderChanges.get();
     }
 
-    /** Messages and inputs that the protocol ignored. */
+    /** The number of messages and inputs that the protocol ignored. */
     public long ignored() {
         return ignored.get();
     }
 
-    /** Batches handed to the log writer. */
+    /** The number of batches handed to the log writer. */
     public long writeBatches() {
         return writeBatches.get();
     }
 
-    /** Snapshots that were taken and recorded. */
+    /** The number of snapshots that were taken and recorded. */
     public long snapshots() {
         return snapshots.get();
     }

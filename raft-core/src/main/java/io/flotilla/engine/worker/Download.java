@@ -17,7 +17,7 @@ public final class Download {
 
     public final Replica replica;
     public final IncomingSnapshot file;
-    /** The file of an abandoned transfer, which is deleted first. */
+    /** The file of an abandoned transfer, which is deleted before the new file is written. */
     private @Nullable IncomingSnapshot abandoned;
 
     private SnapshotOffer offer;
@@ -26,7 +26,7 @@ public final class Download {
     private boolean spoiled;
     /** Whether a chunk has arrived in this attempt. */
     private boolean progressed;
-    /** Consecutive attempts without progress. */
+    /** The number of consecutive attempts without progress. */
     private int failures;
     /** When the last attempt ended. */
     private long pausedSinceNs;
@@ -84,7 +84,7 @@ public final class Download {
         progressed = false;
     }
 
-    /** A chunk has arrived. */
+    /** Called when a chunk has arrived. */
     public void onProgress() {
         progressed = true;
     }
@@ -100,7 +100,7 @@ public final class Download {
     }
 
     /** Deletes the file of an abandoned transfer. Runs on a file I/O thread. */
-    public void clear() {
+    public void deleteAbandonedFile() {
         IncomingSnapshot obsolete = abandoned;
         if (obsolete != null) {
             abandoned = null;

@@ -26,7 +26,7 @@ public final class Gauges implements GaugeSink {
     }
 
     /** Whether any published value is not 0. If so, the worker publishes again. */
-    public boolean isLoaded() {
+    public boolean hasNonZeroValue() {
         return !published.isEmpty();
     }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Group events that require the host to start or stop a replica. Called on the threads that run user code. */
 public interface GroupEvents {
-    /** For hosts that join no group. */
+    /** A no-op implementation, for hosts that join no group. */
     GroupEvents NONE = new GroupEvents() {
         @Override
         public void onInvited(Invitation invitation) {}
@@ -23,7 +23,7 @@ public interface GroupEvents {
         public void onRemoved(ReplicaKey key) {}
     };
 
-    /** A leader has invited this host to run a replica of its group. */
+    /** Called when a leader has invited this host to run a replica of its group. */
     void onInvited(Invitation invitation);
 
     /**
@@ -35,7 +35,7 @@ public interface GroupEvents {
      */
     void onInstalling(ReplicaHandle handle, InitialState next);
 
-    /** The group has removed its local replica. The log is deleted, and the tombstone is durable. */
+    /** Called when the group has removed its local replica. The log is deleted, and the tombstone is durable. */
     void onRemoved(ReplicaKey key);
 
     /** Whether the application has a resolver, which is offered every invitation and deletes the state of replicas. */
@@ -47,8 +47,8 @@ public interface GroupEvents {
     record Origin(long groupUid, @Nullable Membership initialMembers, boolean imported) {}
 
     /**
-     * Returns the origin of the group's recorded replica, without members if it has joined; null if there is none. Called
-     * on the step worker.
+     * Returns the origin of the group's recorded replica; null if there is none. If the replica joined later, the
+     * origin has no initial members. Called on the step worker.
      */
     default @Nullable Origin originOf(long groupId) {
         return null;
@@ -64,7 +64,10 @@ public interface GroupEvents {
         return true;
     }
 
-    /** A peer that knew an earlier store of this host has accepted the present one. Called on the step worker. */
+    /**
+     * Reports that a peer that knew an earlier store of this host has accepted the current store. Called on the step
+     * worker.
+     */
     default void onStoreAccepted() {}
 
     /** Starts a group call for the local leader. Called on the step worker; must not block. */

@@ -30,7 +30,10 @@ public final class GroupTimers {
         this.inbox = inbox;
     }
 
-    /** Follows a change of {@link GroupClock#nextDueNs}. A postponed clock is moved only when its old time has come. */
+    /**
+     * Updates the queue after {@link GroupClock#nextDueNs} has changed. If the time was postponed, the clock is
+     * requeued only when its old time arrives.
+     */
     public void reschedule(GroupClock clock) {
         long dueNs = clock.nextDueNs();
         if (dueNs < clock.queuedForNs || dueNs == Long.MAX_VALUE) {
@@ -68,7 +71,7 @@ public final class GroupTimers {
             if (timer != null) {
                 inFlight.add(new InFlight(timer, nowNs));
                 if (!inbox.offer(timer)) {
-                    timer.reject(Inbox.full());
+                    timer.reject(Inbox.queueFullError());
                 }
             }
             reschedule(clock);

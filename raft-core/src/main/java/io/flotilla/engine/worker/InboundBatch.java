@@ -28,8 +28,8 @@ public final class InboundBatch {
 
     public InboundBatch(String fromHost, PeerIncarnations pins, int bytes) {
         this.fromHost = fromHost;
-        this.fromStore = pins.latest(fromHost);
-        this.isFirstStore = pins.isFirst(fromHost, fromStore);
+        this.fromStore = pins.latestStoreOf(fromHost);
+        this.isFirstStore = pins.isFirstStore(fromHost, fromStore);
         this.bytes = bytes;
     }
 

@@ -15,7 +15,7 @@ import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A step worker's input queues and wake-up signal. Any thread may add; only the worker consumes. After {@link #end},
+ * A step worker's input queues and wake-up signal. Any thread may add; only the worker consumes. After {@link #close},
  * submissions are answered immediately.
  *
  * <p>Events and control commands are never dropped: they are few, or bounded by the worker's own in-flight work. The
@@ -30,7 +30,7 @@ public final class Inbox {
     private final ManyToOneConcurrentLinkedQueue<Control> controls = new ManyToOneConcurrentLinkedQueue<>();
     private final ManyToOneConcurrentArrayQueue<InboundBatch> network =
             new ManyToOneConcurrentArrayQueue<>(NETWORK_CAPACITY);
-    /** The total length of the queued frames. */
+    /** The total size of the queued frames, in bytes. */
     private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
 
     /**
@@ -54,7 +54,7 @@ public final class Inbox {
     }
 
     /** Sets the handle that wakes the worker. Until then, inputs only queue. */
-    public void runBy(AgentHandle running) {
+    public void setAgentHandle(AgentHandle running) {
         worker = running;
         running.wake();
     }
@@ -72,7 +72,8 @@ public final class Inbox {
                 || !requests.offer(request)) {
             return false;
         }
-        worker.wake(); // a full fence: either the final drain sees the request, or this thread sees the end
+        // This is a full fence: either the final drain sees the request, or this thread sees that the inbox is closed.
+        worker.wake();
         FlotillaException cause = ended;
         if (cause != null) {
             refuseRequests(cause);
@@ -81,13 +82,13 @@ public final class Inbox {
     }
 
     /** The error for a request that {@link #offer(Request)} has refused. */
-    public static FlotillaException full() {
+    public static FlotillaException queueFullError() {
         return new FlotillaException.Busy("the request queue of the group's step worker is full; back off");
     }
 
     /**
-     * Whether overload may refuse the request. Administrative calls are exempt, because they may be needed to end the
-     * overload. So are timer entries, which {@link GroupTimers} limits.
+     * Whether the request may be refused under overload. Administrative calls are exempt, because they may be needed to
+     * end the overload. Timer entries are exempt too, because {@link GroupTimers} limits them.
      */
     private static boolean isSheddable(Request request) {
         Request local = request.future();
@@ -157,15 +158,15 @@ public final class Inbox {
         }
     }
 
-    /** The total length of the queued frames. */
+    /** The total size of the queued frames, in bytes. */
     public long frameBytes() {
         return networkBytes.reservedBytes();
     }
 
     // ---- shutdown ---------------------------------------------------------------------------------------------------
 
-    /** The worker has stopped: fails all queued and later requests with {@code cause}. */
-    public void end(FlotillaException cause) {
+    /** Fails all queued and later requests with {@code cause}, because the worker has stopped. */
+    public void close(FlotillaException cause) {
         ended = cause;
         refuseRequests(cause);
         refuseControls(cause);

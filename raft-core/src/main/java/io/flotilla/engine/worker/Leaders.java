@@ -27,11 +27,11 @@ public final class Leaders {
     /** After a store stall of this length plus two election timeouts, the remaining leaders step down. */
     private static final long STEP_DOWN_NS = 7_000_000_000L;
 
-    /** With a stalled store, this many times {@code pacedRounds} leaders start a transfer each second. */
+    /** While the log store is stalled, {@code HANDOVER_FACTOR * pacedRounds} leaders start a transfer each second. */
     private static final int HANDOVER_FACTOR = 4;
     /**
-     * A leader's rounds may be delayed only after this many are unanswered, so that a single lost message has no
-     * effect.
+     * A leader's heartbeat rounds may be delayed only after this many are unanswered, so that a single lost message has
+     * no effect.
      */
     private static final int UNPACED_ROUNDS = 2;
 
@@ -39,8 +39,8 @@ public final class Leaders {
     private final Timers timers;
     private final int pacedRounds;
 
-    // The leaders that send a heartbeat every interval, and those that send paced rounds. Stale entries are removed
-    // when polled.
+    // The leaders that send a heartbeat every interval, and those that send paced (rate-limited) heartbeat rounds.
+    // Stale entries are removed when polled.
     private final ArrayDeque<Replica> regular = new ArrayDeque<>();
     private final ArrayDeque<Replica> paced = new ArrayDeque<>();
 
@@ -64,7 +64,7 @@ public final class Leaders {
 
     /** Queues a replica for the heartbeats that it needs now. */
     void onChanged(Replica replica) {
-        Heartbeats needed = neededBy(replica);
+        Heartbeats needed = heartbeatsNeededBy(replica);
         if (needed == Heartbeats.REGULAR && replica.setListed(WorkList.REGULAR_HEARTBEATS, true)) {
             regular.add(replica);
         } else if (needed == Heartbeats.PACED && replica.setListed(WorkList.PACED_HEARTBEATS, true)) {
@@ -72,22 +72,25 @@ public final class Leaders {
         }
     }
 
-    private static Heartbeats neededBy(Replica replica) {
+    private static Heartbeats heartbeatsNeededBy(Replica replica) {
         return replica.isActive() && replica.sleep().isAwake() ? replica.raft().heartbeats() : Heartbeats.NONE;
     }
 
-    /** Sends the heartbeats of one interval. Paced rounds go round robin, so their cost does not grow with the groups. */
-    void beat() {
-        // Many leaders that need heartbeats mean a mass election or many older hosts. More heartbeats would only queue.
+    /**
+     * Sends the heartbeats of one interval. Paced rounds go round robin, so their cost does not grow with the groups.
+     */
+    void sendHeartbeats() {
+        // If many leaders need heartbeats, there is a mass election or many hosts run an older release. More heartbeats
+        // would only queue up.
         sendsFewer = regular.size() > pacedRounds;
         int limit = roundLimit();
-        beatRegular(limit);
-        beatPaced(limit);
+        sendRegularRounds(limit);
+        sendPacedRounds(limit);
     }
 
     /**
-     * The limit on paced or repeated rounds per interval. It shrinks while received frames are queued, because the
-     * responses would lengthen that backlog.
+     * The limit on paced or repeated heartbeat rounds per interval. It shrinks while received frames are queued,
+     * because the responses would lengthen that backlog.
      */
     private int roundLimit() {
         long periodNs = timers.heartbeatPeriodNs();
@@ -95,11 +98,11 @@ public final class Leaders {
     }
 
     /**
-     * Sends the regular rounds. At most {@code limit} leaders, in turn, repeat a round that may still be queued.
-     * Otherwise the repeats would grow with the round-trip time, and keep a long queue between two hosts from
+     * Sends the regular heartbeat rounds. At most {@code limit} leaders, in turn, repeat a round that may still be
+     * queued. Otherwise the repeats would grow with the round-trip time, and keep a long queue between two hosts from
      * draining.
      */
-    private void beatRegular(int limit) {
+    private void sendRegularRounds(int limit) {
         int repeats = 0;
         for (int left = regular.size(); left > 0; left--) {
             Replica leader = regular.remove();
@@ -120,7 +123,7 @@ public final class Leaders {
                 && groups.policy().mayDelayRound(leader);
     }
 
-    private void beatPaced(int limit) {
+    private void sendPacedRounds(int limit) {
         int rounds = 0;
         for (int left = paced.size(); left > 0 && rounds < limit; left--) {
             Replica leader = paced.remove();
@@ -137,13 +140,14 @@ public final class Leaders {
     private boolean isDue(Replica leader, Heartbeats kind) {
         SleepState state = leader.sleep();
         boolean deferred = (state.quiet || sendsFewer) && state.heartbeatDueNs > timers.nowNs();
-        return neededBy(leader) == kind && !deferred;
+        return heartbeatsNeededBy(leader) == kind && !deferred;
     }
 
     private void sendRound(Replica leader) {
         groups.input(leader, HEARTBEAT_DUE);
         leader.roundNs = timers.protocolNowNs();
-        // Only a whole timeout of silence starts an election, so an idle leader sends three rounds in that time.
+        // A follower campaigns only after a whole election timeout without messages, so an idle leader sends just three
+        // heartbeats per timeout.
         leader.sleep().quiet = leader.raft().isQuiet();
         leader.sleep().heartbeatDueNs = timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs();
         groups.policy().onHeartbeat(leader);
@@ -177,7 +181,7 @@ public final class Leaders {
     /** The awake replicas that lead. Looks at every awake replica. */
     public List<Replica> all() {
         List<Replica> leaders = new ArrayList<>();
-        for (int i = 0; i < groups.count(); i++) {
+        for (int i = 0; i < groups.awakeCount(); i++) {
             Replica replica = groups.get(i);
             if (replica.failure() == null && replica.raft().role() == RoleKind.LEADER) {
                 leaders.add(replica);
@@ -198,8 +202,8 @@ public final class Leaders {
                     TimeUnit.NANOSECONDS.toMillis(stallNs));
         }
         for (Replica leader : all()) {
-            // A restarted voter counts as a successor too: its messages are dropped until the stalled store records
-            // its restart.
+            // A restarted voter also counts as a successor, even though its messages are dropped until the stalled
+            // store records the restart.
             if (stallNs > STEP_DOWN_NS + 2 * leader.electionTimeoutNs()
                     && (successor(leader, now) != 0
                             || leader.raft().membership().voters().values().stream()

@@ -8,21 +8,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the heap that log entries take on one step worker, apart from a leader's proposals, which have their own limit.
- * Owned by the step worker, except where a method names the log reader.
+ * Bounds the heap that log entries take on one step worker, apart from a leader's proposals, which have their own
+ * limit. Owned by the step worker, except where a method names the log reader.
  *
  * <p>Above half of the limit, a replica that holds more than its share evicts the entries that are already in the log
- * store. Above the limit, it ignores new entries beyond its share as if the network had lost them, and reads from the
- * log store wait. Neither affects safety. Both let one request through per {@link #PROGRESS_NS}, so that memory which
- * is never freed stops no group.
+ * store. Above the limit, a replica ignores new entries beyond its share as if the network had lost them, and reads
+ * from the log store wait. Neither affects safety. Both let one request through per {@link #PROGRESS_NS}, so that
+ * groups make progress even if memory is never freed.
  *
- * <p>Two kinds of entries are not counted, so that one faulty group does not slow the others: the unapplied entries of a
- * replica without a leader, and those that a state machine is applying.
+ * <p>Two kinds of entries are not counted, so that one faulty group does not slow the others: the unapplied entries of
+ * a replica without a leader, and those that a state machine is applying.
  */
 public final class LogMemory {
     private static final long PROGRESS_NS = 100_000_000L;
 
-    /** The shares of all replicas add up to the limit divided by this. */
+    /** The shares of all replicas add up to the limit divided by this constant. */
     private static final int SHARES_DIVISOR = 4;
 
     private final long limitBytes;
@@ -58,19 +58,19 @@ public final class LogMemory {
         return heldBytes;
     }
 
-    /** Counts what a replica holds after it was processed, and at its maintenance. */
+    /** Recounts the bytes that a replica holds. Called after the replica is processed, and during its maintenance. */
     void update(Replica replica, int awake) {
-        count(replica, replica.heldBytes());
+        setCountedBytes(replica, replica.heldBytes());
         if (heldBytes > limitBytes / 2 && replica.countedBytes > share(awake)) {
             replica.raft().evictEntries();
-            count(replica, replica.heldBytes());
+            setCountedBytes(replica, replica.heldBytes());
         }
     }
 
     /** Counts the entries of an accepted message at once, so that later messages of the same iteration see them. */
     void onReceived(Replica replica, int awake) {
         boolean wasFull = isFull();
-        count(replica, replica.heldBytes());
+        setCountedBytes(replica, replica.heldBytes());
         if (wasFull && replica.countedBytes <= share(awake)) {
             setShareBytes(replica, replica.countedBytes);
         }
@@ -79,10 +79,10 @@ public final class LogMemory {
     /** Stops counting the entries of a replica that is suspended or removed. */
     void onInactive(Replica replica) {
         accepted = replica.equals(accepted) ? null : accepted;
-        count(replica, 0);
+        setCountedBytes(replica, 0);
     }
 
-    private void count(Replica replica, long bytes) {
+    private void setCountedBytes(Replica replica, long bytes) {
         heldBytes += bytes - replica.countedBytes;
         replica.countedBytes = bytes;
         if (bytes < replica.shareBytes) {
@@ -107,8 +107,8 @@ public final class LogMemory {
         return limitBytes / SHARES_DIVISOR / Math.max(1, awake);
     }
 
-    /** Whether the replica has room for the entries of a message. */
-    boolean accepts(Replica replica, Message message, int awake, long nowNs) {
+    /** Whether the replica has memory for the entries of a message. */
+    boolean hasCapacityFor(Replica replica, Message message, int awake, long nowNs) {
         if (!(message instanceof Message.Replicate append)
                 || append.blocks().isEmpty()
                 || !isFull()
@@ -141,13 +141,13 @@ public final class LogMemory {
         return readBytes.get() + publishedBytes <= limitBytes || nowNs - readNs >= PROGRESS_NS;
     }
 
-    /** Counts the result of a read. Called by the log reader. */
+    /** Counts the blocks of a completed read against the limit. Called by the log reader. */
     public void onRead(List<EntryBlock> blocks, long nowNs) {
         readNs = nowNs;
         readBytes.addAndGet(bytesOf(blocks));
     }
 
-    /** The result of a read has reached the step worker. */
+    /** Called when the result of a read has reached the step worker. */
     void onDelivered(List<EntryBlock> blocks) {
         deliveredBytes += bytesOf(blocks);
     }

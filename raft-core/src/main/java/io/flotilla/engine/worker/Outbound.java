@@ -55,8 +55,8 @@ public final class Outbound {
     private boolean flushWanted;
 
     /**
-     * The worker's thread during an iteration, otherwise null. It need not be volatile: a stale value never equals the
-     * reading thread, unless that is the worker.
+     * The worker's thread during an iteration, otherwise null. It need not be volatile: another thread may read a stale
+     * value, but never finds itself here.
      */
     private @Nullable Thread writing;
 
@@ -69,7 +69,7 @@ public final class Outbound {
         writing = Thread.currentThread();
     }
 
-    /** Whether the calling thread is the worker, within an iteration. Any thread. */
+    /** Whether the calling thread is the worker, within an iteration. Thread safe. */
     public boolean isInIteration() {
         return writing == Thread.currentThread();
     }
@@ -79,7 +79,7 @@ public final class Outbound {
         boolean isData = FrameWriter.typeOf(message) == FrameType.MESSAGES;
         FrameWriter writer = isData ? lane.data : lane.control;
         if (!writer.add(message)) {
-            finish(lane, writer);
+            sendFrame(lane, writer);
             writer.add(message);
         }
     }
@@ -99,7 +99,7 @@ public final class Outbound {
     public void send(String hostId, HostResponse response) {
         Lane lane = lane(hostId);
         if (!lane.responses.add(response)) {
-            finish(lane, lane.responses);
+            sendFrame(lane, lane.responses);
             lane.responses.add(response);
         }
     }
@@ -107,7 +107,7 @@ public final class Outbound {
     public void send(String hostId, HostMessage message) {
         Lane lane = lane(hostId);
         if (!lane.host.add(message)) {
-            finish(lane, lane.host);
+            sendFrame(lane, lane.host);
             lane.host.add(message);
         }
     }
@@ -117,11 +117,11 @@ public final class Outbound {
         writing = null;
         for (int i = 0; i < lanes.size(); i++) {
             Lane lane = lanes.get(i);
-            finish(lane, lane.control);
-            finish(lane, lane.data);
-            finish(lane, lane.responses);
+            sendFrame(lane, lane.control);
+            sendFrame(lane, lane.data);
+            sendFrame(lane, lane.responses);
             finishRequests(lane);
-            finish(lane, lane.host);
+            sendFrame(lane, lane.host);
         }
         if (flushWanted) {
             flushWanted = false;
@@ -129,13 +129,16 @@ public final class Outbound {
         }
     }
 
-    /** Hosts whose frames have begun to be dropped, until {@link #clearDropped}. A host that stays down is listed once. */
-    public List<String> dropped() {
+    /**
+     * The hosts for which frames have started to be dropped since the last {@link #clearDropped}. A host that stays
+     * down is listed once.
+     */
+    public List<String> hostsWithDrops() {
         return dropped;
     }
 
-    /** Ids of the requests that were dropped, until {@link #clearDropped}. */
-    public LongArrayList unsent() {
+    /** Ids of the requests that were dropped since the last {@link #clearDropped}. */
+    public LongArrayList unsentRequestIds() {
         return unsent;
     }
 
@@ -146,14 +149,17 @@ public final class Outbound {
     }
 
     private void finishRequests(Lane lane) {
-        if (!finish(lane, lane.requests)) {
+        if (!sendFrame(lane, lane.requests)) {
             unsent.addAll(lane.requestIds);
         }
         lane.requestIds.clear();
     }
 
-    /** Sends the frame of {@code writer}, unless it is empty, and begins the next. Returns false if it was dropped. */
-    private boolean finish(Lane lane, FrameWriter writer) {
+    /**
+     * Sends the frame of {@code writer}, unless it is empty, and begins the next frame. Returns false if the frame was
+     * dropped.
+     */
+    private boolean sendFrame(Lane lane, FrameWriter writer) {
         if (writer.isEmpty()) {
             return true;
         }
@@ -170,11 +176,14 @@ public final class Outbound {
     }
 
     /** The number of messages that were passed to {@code send}. */
-    public long messages() {
+    public long messageCount() {
         return messages;
     }
 
-    /** Returns the lane for one more message. Hosts are few: a scan beats a map. */
+    /**
+     * Counts a message, and returns the outgoing frames for its host. There are few hosts, so a scan is faster than a
+     * map.
+     */
     private Lane lane(String hostId) {
         messages++;
         for (int i = 0; i < lanes.size(); i++) {

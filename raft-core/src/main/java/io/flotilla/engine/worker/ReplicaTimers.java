@@ -14,8 +14,8 @@ import org.agrona.collections.Hashing;
  * One timer per replica, set to the earliest of its deadlines, so that the cost depends only on the number of timers
  * that fire. Owned by the step worker.
  *
- * <p>Most deadlines are postponed or cancelled before they pass. The timer is not moved for that; it rechecks them when it
- * fires.
+ * <p>Most deadlines are postponed or cancelled before they pass. The timer is not moved in those cases; it rechecks the
+ * deadlines when it fires.
  */
 final class ReplicaTimers {
     private static final LocalInput TICK = new LocalInput.Tick();
@@ -27,10 +27,13 @@ final class ReplicaTimers {
      */
     private static final int FAR_BEATS = 2;
 
-    /** A message without an answer for this many heartbeat intervals may be lost. */
+    /** A message is suspected lost if it has no response after this many heartbeat intervals. */
     private static final int ANSWER_BEATS = 2;
 
-    /** How long a commit index waits for an append to carry it, on a worker without load. */
+    /**
+     * How long a leader delays announcing a new commit index, hoping to piggyback it on an append. This is the value
+     * for an idle worker.
+     */
     private static final long COMMIT_DELAY_NS = 2_000_000L;
 
     /** The commit delay grows by this much for each group in progress, because the next append takes longer too. */
@@ -93,7 +96,7 @@ final class ReplicaTimers {
     private long nextMaintenanceNs(Replica replica, long afterNs) {
         int periods = groups.maintenancePeriods();
         if (periods == 1) {
-            return timers.statusAfter(afterNs + TICK_NS) - TICK_NS;
+            return timers.statusPeriodEnd(afterNs + TICK_NS) - TICK_NS;
         }
         long intervalNs = periods * STATUS_PERIOD_NS;
         long phaseNs = Hashing.hash(replica.key().groupId()) * TICK_NS;
@@ -126,7 +129,7 @@ final class ReplicaTimers {
             }
             if (tickNs < Math.min(atNs, replica.timerDeadlineNs())) {
                 boolean far = tickNs - timers.nowNs() > FAR_BEATS * timers.heartbeatPeriodNs();
-                atNs = far ? timers.beatBefore(tickNs) - TICK_NS : tickNs;
+                atNs = far ? timers.heartbeatIntervalStart(tickNs) - TICK_NS : tickNs;
             }
         }
         if (atNs < replica.timerDeadlineNs()) {
@@ -157,9 +160,9 @@ final class ReplicaTimers {
         }
     }
 
-    /** Fires due timers, and returns their number. Unless that is 0, more may be due. */
+    /** Fires due timers, and returns their number. If the number is not 0, more may be due. */
     int run(Timers.Tasks worker) {
-        // Collected first, because handling a timer arms and cancels others.
+        // Collect the due timers first, because handling one timer arms and cancels others.
         if (fired.isEmpty()) {
             wheel.expire(timers.nowNs(), owner -> {
                 disarm((Replica) owner);
@@ -189,13 +192,13 @@ final class ReplicaTimers {
         if (isRunning(replica)
                 && replica.raft().nextDeadlineNs() <= protocolNowNs - timers.backlogNs()
                 && (!replica.raft().suspension().isElectionDue(protocolNowNs)
-                        || groups.policy().admitElection(replica))) {
+                        || groups.policy().tryAcquireElectionSlot(replica))) {
             groups.input(replica, TICK);
         }
         if (isRunning(replica) && replica.maintenanceDueNs <= nowNs) {
             groups.countMemory(replica);
             long notBeforeNs = timers.toClockNs(worker.maintain(replica));
-            if (isRunning(replica)) { // it may have fallen asleep
+            if (isRunning(replica)) { // the replica may have fallen asleep
                 replica.maintenanceDueNs = notBeforeNs > nowNs ? notBeforeNs : nextMaintenanceNs(replica, nowNs);
             }
         }
@@ -211,8 +214,8 @@ final class ReplicaTimers {
         long protocolNowNs = timers.protocolNowNs();
         if (!replica.callers().isEmpty() && !replica.callers().areOnSchedule(nowNs, protocolNowNs)) {
             if (replica.sleep().isAwake()) {
-                groups.guarded(replica, (r, now) -> r.callers().checkDeadlines(nowNs, now));
-                groups.touchIfHere(replica);
+                groups.runGuarded(replica, (r, now) -> r.callers().checkDeadlines(nowNs, now));
+                groups.touchIfPresent(replica);
             } else {
                 replica.callers().checkDeadlines(nowNs, protocolNowNs); // only callers of ready() wait here
             }

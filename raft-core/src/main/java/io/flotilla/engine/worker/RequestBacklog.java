@@ -35,12 +35,12 @@ final class RequestBacklog {
         return size == 0;
     }
 
-    /** Whether the next request belongs to the same batch as the last one. */
+    /** Whether the next request belongs to the same batch as the previous request. */
     boolean isInBatch() {
         return inBatch;
     }
 
-    /** How long the next group has waited. */
+    /** How long the batch at the head of the queue has waited. */
     long waitNs(long nowNs) {
         Batch next = batches.peekFirst();
         return next == null ? 0 : nowNs - next.sinceNs;
@@ -78,14 +78,14 @@ final class RequestBacklog {
     }
 
     /** Removes the requests whose deadline has passed. */
-    List<Request> removeLate(long nowNs) {
+    List<Request> removeExpired(long nowNs) {
         List<Request> late = new ArrayList<>(0);
         if (earliestDeadlineNs > nowNs) {
             return late;
         }
         earliestDeadlineNs = Long.MAX_VALUE;
         for (Batch batch : batches) {
-            batch.requests.removeIf(request -> isLate(request, nowNs) && late.add(request));
+            batch.requests.removeIf(request -> isExpired(request, nowNs) && late.add(request));
             if (batch.requests.isEmpty()) {
                 byGroup.remove(batch.groupId, batch);
             }
@@ -96,7 +96,7 @@ final class RequestBacklog {
         return late;
     }
 
-    private boolean isLate(Request request, long nowNs) {
+    private boolean isExpired(Request request, long nowNs) {
         if (request.deadlineNs() > nowNs) {
             earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
             return false;

@@ -8,23 +8,29 @@ public interface SleepPolicy {
     /** Never suspends a replica. */
     SleepPolicy NEVER = new SleepPolicy() {};
 
-    /** A suspended replica is about to get an input. */
+    /** Called when a suspended replica is about to get an input. */
     default void wake(Replica replica) {}
 
-    /** A request is about to reach a replica. Returns false if it has to wait, because the election is queued. */
+    /**
+     * Called before a request reaches a replica. Returns false if the request must wait, because the group's election
+     * is queued.
+     */
     default boolean onRequest(Replica replica, Request request) {
         return true;
     }
 
-    /** Returns whether a replica may start its election now. If not, it is parked until its turn. */
-    default boolean admitElection(Replica replica) {
+    /** Returns whether a replica may start its election now. If not, the replica is suspended until its turn. */
+    default boolean tryAcquireElectionSlot(Replica replica) {
         return true;
     }
 
-    /** A replica has become active. */
+    /** Called when a replica has become active. */
     default void onStarted(Replica replica) {}
 
-    /** A supporting member has not answered a leader for a while. */
+    /**
+     * Called when a member that gets no heartbeats, because it relies on pulses, has not answered its leader for a
+     * while.
+     */
     default void onUnanswered(Replica leader) {}
 
     /**
@@ -35,15 +41,15 @@ public interface SleepPolicy {
         return false;
     }
 
-    /** A leader is about to send heartbeats. */
+    /** Called when a leader is about to send heartbeats. */
     default void onHeartbeat(Replica leader) {}
 
-    /** A replica has stopped, failed or been removed. */
+    /** Called when a replica has stopped, failed or been removed. */
     default void onGone(Replica replica) {}
 
-    /** A replica has changed its term or role, or the leader that it knows. */
+    /** Called when a replica's term, role or known leader has changed. */
     default void onLeadership(Replica replica) {}
 
-    /** A replica has learned of a newer committed membership. */
+    /** Called when a replica has learned of a newer committed membership. */
     default void onMembership(Replica replica) {}
 }

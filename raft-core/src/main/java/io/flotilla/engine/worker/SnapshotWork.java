@@ -12,7 +12,7 @@ public final class SnapshotWork implements GroupWork {
     private final SnapshotTask task;
     private final SnapshotThreads threads;
     private final Inbox owner;
-    /** Whether its reservation of a snapshot thread has been released. */
+    /** Whether this task's reservation of a snapshot thread has been released. */
     private final AtomicBoolean threadReleased = new AtomicBoolean();
 
     public SnapshotWork(SnapshotTask task, SnapshotThreads threads, Inbox owner) {

@@ -11,18 +11,20 @@ import org.jspecify.annotations.Nullable;
  * collections, and the request router reads them. All are keyed by group, and owned by the step worker.
  */
 public final class StartingReplicas {
-    /** Starts that wait for their writes to become durable. */
+    /** Start commands that wait for their writes to become durable. */
     public final NavigableMap<Long, Control.Start> bootstrapping = new TreeMap<>();
-    /** Starts that wait for the other initial members. */
+    /** Start commands that wait for the other initial members. */
     public final NavigableMap<Long, Control.Start> waiting = new TreeMap<>();
-    /** Replicas that are visible, but stay disabled. */
+    /** Quarantined replicas: shown in the status, but not running. */
     public final NavigableMap<Long, Control.Start> quarantined = new TreeMap<>();
     /** Groups that this host waits to join. */
     public final Set<Long> joining = new TreeSet<>();
-    /** Groups whose replica installs a snapshot. */
+    /** Groups whose replica is installing a snapshot. */
     public final Set<Long> installing = new TreeSet<>();
 
-    /** Returns the group's start that is waiting, bootstrapping or quarantined; null if there is none. */
+    /**
+     * Returns the start command of the group's waiting, bootstrapping or quarantined replica; null if there is none.
+     */
     public Control.@Nullable Start find(long groupId) {
         Control.Start start = waiting.get(groupId);
         start = start != null ? start : bootstrapping.get(groupId);
@@ -42,7 +44,7 @@ public final class StartingReplicas {
         return installing.contains(groupId);
     }
 
-    /** Whether a replica of the group is expected, although there is no start for it yet. */
+    /** Whether a replica of the group is expected, although no start command has arrived yet. */
     public boolean isExpected(long groupId) {
         return joining.contains(groupId) || isInstalling(groupId);
     }

@@ -9,11 +9,11 @@ import java.util.concurrent.TimeUnit;
  * The clocks of a step worker, and its periodic tasks. No task visits every replica: each replica has its own timer
  * in {@link ReplicaTimers}. Owned by the step worker.
  *
- * <p>Protocol time stops while the worker is stalled. If an iteration runs more than {@link #STALL_NS} late, all election
- * deadlines are postponed by the delay, so that a process pause does not start an election.
+ * <p>Protocol time stops while the worker is stalled. If an iteration runs more than {@link #STALL_NS} late, all
+ * election deadlines are postponed by the delay, so that a process pause does not start an election.
  */
 public final class Timers {
-    /** The interval of the gauges, and of the status of a replica that has work. */
+    /** How often gauges are published, and how often a replica with work refreshes its status. */
     static final long STATUS_PERIOD_NS = 1_000_000_000L;
 
     /** The interval of the checks on requests that wait outside a replica. */
@@ -21,17 +21,20 @@ public final class Timers {
 
     /**
      * After a log store stall of this length, the host gives up its leaderships. A disk that is merely slow stays
-     * below it.
+     * below this limit.
      */
     private static final long STORE_TIMEOUT_NS = 5_000_000_000L;
 
-    /** One status period in this many also syncs state machines and compacts logs. */
+    /** State machines are synced and logs are compacted once per this many status periods. */
     static final int COMPACTION_PERIODS = 5;
 
-    /** Logs are compacted early after so many bytes. That bounds a busy store, and reuses its pages while they are cached. */
+    /**
+     * Logs are compacted early once this many bytes have been written. This limits the size of a busy store, and reuses
+     * its pages while they are cached.
+     */
     private static final long COMPACTION_BYTES = 64L << 20;
 
-    /** The least time between two early compactions. */
+    /** The minimum time between two early compactions. */
     private static final long COMPACTION_PAUSE_NS = 50_000_000L;
 
     private static final long STALL_NS = 100_000_000L;
@@ -50,7 +53,9 @@ public final class Timers {
         /** How long the log store has been stalled, in nanoseconds. */
         long storeStallNs();
 
-        /** Whether the messages of a host are dropped until the log store has recorded its restart. */
+        /**
+         * Whether a peer's messages are being dropped because the local log store has yet to record the peer's restart.
+         */
         boolean awaitsStore(String hostId);
 
         /** Compacts all logs, because much has been written. */
@@ -62,7 +67,8 @@ public final class Timers {
         /**
          * Refreshes the status of an awake replica, compacts its log, and may let it sleep.
          *
-         * @return the protocol time of its next maintenance unless it is processed earlier; a past time for the usual interval
+         * @return the protocol time of its next maintenance unless it is processed earlier; a time in the past selects
+         *     the usual interval
          */
         long maintain(Replica replica);
     }
@@ -79,7 +85,7 @@ public final class Timers {
     private long statusAtNs;
     private long compactedAtNs;
     private long savedBytes;
-    /** When the worker last left no frame in its inbox. */
+    /** When the worker last emptied its queue of received frames. */
     private long drainedNs;
 
     public Timers(EngineConfig config, long nowNs) {
@@ -101,7 +107,7 @@ public final class Timers {
         return nowNs;
     }
 
-    /** Time as the protocol sees it. */
+    /** Protocol time: the clock for election timeouts, which stops while the worker is stalled. */
     public long protocolNowNs() {
         return protocolNowNs;
     }
@@ -122,7 +128,7 @@ public final class Timers {
         return (statusAtNs - startNs) / STATUS_PERIOD_NS % COMPACTION_PERIODS == 0;
     }
 
-    /** The worker has read all frames that had arrived. */
+    /** Called when the worker has read all frames that had arrived. */
     public void onDrained() {
         drainedNs = nowNs;
     }
@@ -149,20 +155,20 @@ public final class Timers {
     }
 
     /**
-     * Ends the iteration that began at {@code nowNs}. The next is expected at once, unless {@link #nextDeadlineNs} is
-     * called.
+     * Ends the iteration that began at {@code nowNs}. The next iteration is expected at once, unless
+     * {@link #nextDeadlineNs} is called.
      */
     public void endIteration(long nowNs) {
         lastIterationNs = nowNs;
         plannedNs = nowNs;
     }
 
-    /** Runs what is due. Returns the number of replica timers that fired. */
+    /** Runs the timers and periodic tasks that are due. Returns the number of replica timers that fired. */
     public int run(Tasks worker, ActiveReplicas groups) {
         if (nowNs - heartbeatAtNs >= 0) {
-            heartbeatAtNs = beatBefore(nowNs) + heartbeatPeriodNs;
+            heartbeatAtNs = heartbeatIntervalStart(nowNs) + heartbeatPeriodNs;
             worker.beat(worker.storeStallNs() > STORE_TIMEOUT_NS);
-            groups.leaders().beat();
+            groups.leaders().sendHeartbeats();
         }
         if (nowNs - deadlinesAtNs >= 0) {
             deadlinesAtNs = nowNs + DEADLINE_PERIOD_NS;
@@ -171,7 +177,7 @@ public final class Timers {
         int fired = groups.timers().run(worker);
         if (nowNs - statusAtNs >= 0) {
             savedBytes = isCompactionPeriod() ? 0 : savedBytes;
-            statusAtNs = statusAfter(nowNs);
+            statusAtNs = statusPeriodEnd(nowNs);
             worker.runHousekeeping();
             long stallNs = worker.storeStallNs();
             if (stallNs > STORE_TIMEOUT_NS) {
@@ -187,12 +193,12 @@ public final class Timers {
     }
 
     /** The start of the heartbeat interval that contains {@code timeNs}. */
-    long beatBefore(long timeNs) {
+    long heartbeatIntervalStart(long timeNs) {
         return timeNs - Math.floorMod(timeNs - startNs, heartbeatPeriodNs);
     }
 
     /** The end of the status period that contains {@code timeNs}. */
-    long statusAfter(long timeNs) {
+    long statusPeriodEnd(long timeNs) {
         return timeNs - Math.floorMod(timeNs - startNs, STATUS_PERIOD_NS) + STATUS_PERIOD_NS;
     }
 
@@ -200,14 +206,14 @@ public final class Timers {
     public long nextDeadlineNs(ActiveReplicas groups, boolean callersWait, boolean loaded, long beatFromNs) {
         long next = beatFromNs == Long.MAX_VALUE
                 ? beatFromNs
-                : Math.max(heartbeatAtNs, beatBefore(beatFromNs + heartbeatPeriodNs - 1));
+                : Math.max(heartbeatAtNs, heartbeatIntervalStart(beatFromNs + heartbeatPeriodNs - 1));
         if (groups.leaders().needHeartbeats()) {
             next = Math.min(next, heartbeatAtNs);
         }
         if (callersWait) {
             next = Math.min(next, deadlinesAtNs);
         }
-        if (groups.count() + groups.suspended() > 0 || loaded) {
+        if (groups.awakeCount() + groups.suspendedCount() > 0 || loaded) {
             next = Math.min(next, statusAtNs);
         }
         plannedNs = Math.min(next, groups.timers().nextDueNs());

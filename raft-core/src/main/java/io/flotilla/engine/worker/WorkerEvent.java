@@ -36,7 +36,7 @@ public sealed interface WorkerEvent {
     /** A leader offers a snapshot to a local replica. */
     record Offered(Replica replica, Message.SnapshotOffer offer, String fromHost) implements WorkerEvent {}
 
-    /** A fetched snapshot chunk is on disk, unless {@code failure} is set. */
+    /** The write of a fetched snapshot chunk has ended. {@code failure} is null on success. */
     record ChunkStored(Download download, @Nullable IOException failure) implements WorkerEvent {}
 
     /** The snapshot of a local replica is damaged. */
@@ -45,7 +45,7 @@ public sealed interface WorkerEvent {
     /** A snapshot thread is free. */
     record SnapshotThreadFreed() implements WorkerEvent {}
 
-    /** A range of the log was read, unless {@code failure} is set. */
+    /** The read of a log range has ended. {@code failure} is null on success. */
     record Range(
             Replica replica,
             long member,
@@ -65,16 +65,16 @@ public sealed interface WorkerEvent {
     /** A peer has answered a leader lookup. */
     record LeaderReported(HostMessage.LeaderLookupResponse response, String fromHost) implements WorkerEvent {}
 
-    /** That host is unreachable. */
+    /** A peer is unreachable. */
     record Unreachable(String hostId) implements WorkerEvent {}
 
-    /** The connection to that host is up. */
+    /** The connection to a peer is up. */
     record Connected(String hostId) implements WorkerEvent {}
 
-    /** That host has opened a connection to this one. Responses that it sent earlier may be lost. */
+    /** A peer has opened a new connection to this host. Responses that the peer sent earlier may be lost. */
     record ResponsesLost(String hostId) implements WorkerEvent {}
 
-    /** Sends a message to that host. */
+    /** Asks the worker to send a message to a peer. */
     record SendHostMessage(String hostId, HostMessage message) implements WorkerEvent {}
 
     /** This host calls one of its own services. */
@@ -92,7 +92,10 @@ public sealed interface WorkerEvent {
     /** A step worker of another host is alive. */
     record Pulsed(HostMessage.Pulse pulse, String fromHost) implements WorkerEvent {}
 
-    /** A replica on another host offers, accepts or withdraws support. */
+    /**
+     * A replica on another host offers, accepts or withdraws support (an agreement to rely on pulses instead of
+     * heartbeats).
+     */
     record Supported(HostMessage.Support support, String fromHost) implements WorkerEvent {}
 
     /** A host asks whether its store counts as an initial member. */

@@ -7,7 +7,7 @@ import java.util.List;
 /** An in-flight write batch. Ownership passes from the step worker to the log writer and back, for reuse. */
 public final class WriteTask {
     public final WriteBatch batch = new WriteBatch();
-    /** Runs on the step worker when the batch is durable. */
+    /** Actions to run on the step worker when the batch is durable. */
     public final List<Runnable> whenDurable = new ArrayList<>(0);
 
     public boolean isEmpty() {

@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the parts of a host in the order of their dependencies, and shuts them down. */
 public final class HostAssembly {
-    /** A listener that takes longer to return is left running. */
+    /** How long shutdown waits for an agent to stop. A listener that takes longer is left running. */
     private static final long AGENT_STOP_MS = 1_000;
 
     public final ReplicaRegistry replicas = new ReplicaRegistry();
@@ -226,12 +226,16 @@ public final class HostAssembly {
         }
     }
 
-    /** Drains and stops the host, or waits for the thread that does. An interrupt does not cut this short. */
+    /**
+     * Drains and stops the host, or waits for the thread that is already doing so. An interrupt does not cut this
+     * short.
+     */
     public void close() {
         Thread first = closingThread.compareAndExchange(null, Thread.currentThread());
         if (first == null) {
             shutDown();
-        } else if (!first.equals(Thread.currentThread())) { // a callback that the shutdown runs must not wait for it
+        } else if (!first.equals(Thread.currentThread())) {
+            // Only other threads wait: a callback on the closing thread would wait for itself.
             Uninterruptible.await(engine.clock(), Limits.MAX_TIMEOUT.toMillis(), this::awaitClosed);
         }
     }

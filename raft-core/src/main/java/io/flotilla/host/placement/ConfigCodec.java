@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes a configuration for the metadata group's log and snapshots, and for each host's cached copy. Big-endian,
- * with strings as in {@link DataOutputStream#writeUTF}. No bytes stand for no configuration.
+ * with strings as in {@link DataOutputStream#writeUTF}. An empty array means that there is no configuration.
  *
  * <pre>
  * u8 format, i64 version, i64 firstGroup, i32 groups, i32 replicas

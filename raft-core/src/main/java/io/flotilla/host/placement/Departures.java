@@ -30,7 +30,8 @@ final class Departures {
             if (!group.leader().isEmpty()) {
                 led.add(group.groupId());
             }
-            // Until the end of a change is committed, the group may still need the members that it removes.
+            // Until the last step of a membership change is committed, the group may still need the members being
+            // removed.
             boolean managed = config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP;
             uncommitted |= managed && !group.isMoving() && group.commitIndex() < group.membershipIndex();
         }
@@ -47,8 +48,8 @@ final class Departures {
     }
 
     /**
-     * Returns why a group may still need a replica that this host has not reported; null if no group can. Only a
-     * group's leader can rule that out.
+     * Returns why a group may still need a replica that {@code host} has not reported; null if no group can need one.
+     * Only a group's leader can rule that out.
      */
     private static @Nullable String reasonToKeep(PlacementConfig config, ClusterView.Host host, Set<Long> led) {
         if (!host.up()) {
@@ -70,12 +71,12 @@ final class Departures {
                 .orElse(null);
     }
 
-    Set<String> droppable() {
+    Set<String> droppableHosts() {
         return droppable;
     }
 
     /** By leaving host: why the host cannot be dropped, although no known membership includes it. */
-    SortedMap<String, String> kept() {
+    SortedMap<String, String> reasonsToKeep() {
         return kept;
     }
 }

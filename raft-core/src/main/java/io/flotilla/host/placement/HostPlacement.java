@@ -30,7 +30,10 @@ import org.slf4j.LoggerFactory;
 public final class HostPlacement implements Placement {
     private static final Logger LOG = LoggerFactory.getLogger(HostPlacement.class);
     private static final String RECORD_KEY = "placement";
-    /** A host that is not polled for this long reads the configuration itself: it may have been removed. */
+    /**
+     * If the placement driver has not polled this host for this long, the host reads the configuration itself, because
+     * it may have been removed.
+     */
     private static final long UNPOLLED_NS = 5_000_000_000L;
 
     private final PlacementContext host;
@@ -53,7 +56,7 @@ public final class HostPlacement implements Placement {
     public EngineAgent start() {
         PlacementConfig known = cached;
         if (known != null) {
-            dial(known);
+            publishAddresses(known);
         }
         host.groups()
                 .startAll(group -> group == METADATA_GROUP ? MetadataMachine.FACTORY : null)
@@ -88,7 +91,7 @@ public final class HostPlacement implements Placement {
 
     @Override
     public synchronized void bootstrap(Collection<String> hostIds) {
-        EngineThreads.requireOutside("Placement.bootstrap");
+        EngineThreads.requireNonEngineThread("Placement.bootstrap");
         List<String> sorted = hostIds.stream().sorted().toList();
         if (sorted.contains(self) && !host.lifecycle().wasEverHere(METADATA_GROUP)) {
             SortedMap<Long, String> members = new TreeMap<>();
@@ -111,7 +114,7 @@ public final class HostPlacement implements Placement {
         return Futures.map(host.calls().query(METADATA_GROUP, new byte[0], false, timeout), answer -> {
             PlacementConfig config = ConfigCodec.decode(answer);
             if (config != null) {
-                learn(config, before);
+                cacheConfig(config, before);
             }
             return config;
         });
@@ -144,40 +147,42 @@ public final class HostPlacement implements Placement {
                     if (result.value() != next.version()) {
                         throw new FlotillaException.ConfigChanged(next.version(), result.value());
                     }
-                    learn(stored, next.version());
+                    cacheConfig(stored, next.version());
                     return stored;
                 });
     }
 
     @Override
     public CompletableFuture<ClusterView> observe(Duration timeout) {
-        return observe(0, timeout);
+        return pollHosts(0, timeout);
     }
 
     /**
      * Polls all hosts. The driver passes its configuration version, so that a host notices when its own copy is out of
      * date.
      */
-    CompletableFuture<ClusterView> observe(long version, Duration timeout) {
+    CompletableFuture<ClusterView> pollHosts(long version, Duration timeout) {
         PlacementConfig known = cached;
         Set<String> hosts =
                 new TreeSet<>(known == null ? List.of(self) : known.hosts().keySet());
         Survey survey = new Survey(host.hostCalls(), host.engine()::runOnPool, version, timeout);
         if (version != 0) {
-            survey.include(new TreeMap<>(host.transport().connections())
+            survey.includeHosts(new TreeMap<>(host.transport().connections())
                     .entrySet().stream()
                             .filter(peer -> peer.getValue().connected() && !hosts.contains(peer.getKey()))
                             .map(Map.Entry::getKey)
                             .toList());
         }
-        return Futures.map(survey.ask(hosts), view -> {
+        return Futures.map(survey.pollHosts(hosts), view -> {
             host.lifecycle().requireOpen(); // a closing host sees every peer as down
             return view;
         });
     }
 
-    /** Whether this host should read the configuration now. Resets the conditions. */
-    boolean takeRefresh(long nowNs) {
+    /**
+     * Whether the cached configuration is due for a refresh. If so, clears {@link #outdated} and restarts the timer.
+     */
+    boolean beginRefreshIfDue(long nowNs) {
         boolean due = outdated || (cached != null && nowNs - polledNs > UNPOLLED_NS);
         if (due) {
             outdated = false;
@@ -204,10 +209,10 @@ public final class HostPlacement implements Placement {
      * Caches and persists a configuration. An older version is accepted only if the cache did not change during the
      * read, which means that the metadata group was repaired.
      */
-    private synchronized void learn(PlacementConfig config, long versionBefore) {
+    private synchronized void cacheConfig(PlacementConfig config, long versionBefore) {
         if ((config.version() > version() || versionBefore == version()) && !config.equals(cached)) {
             cached = config;
-            dial(config);
+            publishAddresses(config);
             LOG.info(
                     "placement configuration {}: replicas {}, {} hosts",
                     config.version(),
@@ -219,7 +224,7 @@ public final class HostPlacement implements Placement {
         }
     }
 
-    private void dial(PlacementConfig config) {
+    private void publishAddresses(PlacementConfig config) {
         Map<String, String> addresses = new TreeMap<>();
         config.hosts().forEach((id, each) -> addresses.put(id, each.address()));
         host.engine().addresses().onPlacement(addresses);

@@ -32,7 +32,7 @@ import java.util.TreeMap;
  */
 final class HostReport {
     private static final int PAGE_BYTES = 512 << 10;
-    /** With these two limits, the problems add less than 400 KiB to a page. */
+    /** These two limits keep the problem list of a page below 400 KiB. */
     private static final int MAX_PROBLEMS = 256;
 
     private static final int MAX_PROBLEM_CHARS = 200;
@@ -64,7 +64,7 @@ final class HostReport {
      * being opened.
      */
     private final Map<Long, String> problems = new TreeMap<>();
-    /** Whether {@link #problems} is complete, so that a replica that is not reported is known not to be starting. */
+    /** Whether {@link #problems} is complete. If so, an unreported replica is certainly not starting. */
     private boolean listsAllProblems;
 
     /** Encodes the replicas from {@code firstGroup} on, as many as fit a page. */
@@ -98,14 +98,14 @@ final class HostReport {
             throws IOException {
         boolean stalled = host.engine().pendingWriteAgeMs() >= HostStatus.SLOW_COMMIT_MS;
         out.writeUTF(host.engine().isStoreFull() ? "the disk is full" : stalled ? "the log store has stalled" : "");
-        List<Long> stopped = host.groups().stopped(ClusterView.Host.MAX_STOPPED_GROUPS);
+        List<Long> stopped = host.groups().stoppedGroupIds(ClusterView.Host.MAX_STOPPED_GROUPS);
         out.writeInt(stopped.size());
         for (long groupId : stopped) {
             out.writeLong(groupId);
         }
         Map<Long, String> problems = new LinkedHashMap<>();
         Map<Long, String> leaderProblems = new TreeMap<>();
-        host.lifecycle().opening().forEach(group -> problems.put(group, ""));
+        host.lifecycle().openingGroups().forEach(group -> problems.put(group, ""));
         problems.putAll(host.lifecycle().failures().joinFailures());
         problems.putAll(host.lifecycle().failures().openFailures());
         for (ReplicaHandle handle : replicas) {

@@ -18,8 +18,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of the metadata group: one encoded configuration. A command replaces it if it has the next
- * version. The result is the version before the command.
+ * The state machine of the metadata group: one encoded configuration. A command replaces the configuration if the
+ * command carries the next version number. The result is the version before the command.
  */
 public final class MetadataMachine implements StateMachine {
     static final StateMachineFactory FACTORY = StateMachineFactory.inMemory((group, replica) -> new MetadataMachine());

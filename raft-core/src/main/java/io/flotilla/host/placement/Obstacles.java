@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the driver has learned over several rounds: how long hosts have been down and replicas blocked, and which hosts
- * have failed to take a replica or a leadership. A new driver starts without it. Owned by the driver's thread.
+ * have failed to take a replica or a leadership. A new driver starts without this history. Owned by the driver's
+ * thread.
  */
 final class Obstacles {
     private static final int MAX_LINES = 20;
@@ -37,7 +38,7 @@ final class Obstacles {
     private final Map<String, Long> downSinceNs = new TreeMap<>();
     private Map<Member, Long> blockedSinceNs = new TreeMap<>(ORDER);
 
-    /** The blocked members that have already caused a pause of their host. */
+    /** Blocked members for which placement has already paused moves to their host. */
     private final Set<Member> blamed = new TreeSet<>(ORDER);
     /** By group id: when a new member last failed to join. */
     private final Map<Long, Long> failedAtNs = new TreeMap<>();
@@ -108,7 +109,7 @@ final class Obstacles {
                                 replica.target() == MemberRole.VOTER || replica.target() == MemberRole.LEAVING);
     }
 
-    /** Pauses the host of a blocked new member, once for each attempt. */
+    /** Pauses moves to the host of a blocked new member, once per attempt to add that member. */
     private void pauseBlockedHosts(ClusterView.Group group, long nowNs) {
         for (ClusterView.Replica replica : group.replicas()) {
             if (replica.isJoining()
@@ -124,7 +125,7 @@ final class Obstacles {
      * Sorts the moves so that groups whose new member failed to join come last and cannot starve the others. The most
      * recent failure is at the end. Groups that are already moving are not postponed.
      */
-    List<Move> order(List<Move> moves, ClusterView view, long nowNs) {
+    List<Move> sortMoves(List<Move> moves, ClusterView view, long nowNs) {
         if (failedAtNs.isEmpty()) {
             return moves;
         }
@@ -136,7 +137,10 @@ final class Obstacles {
                 .toList();
     }
 
-    /** Pauses leadership transfers to a host after one has failed, because each attempt blocks the group's writes. */
+    /**
+     * Pauses leadership transfers to a host after a transfer has failed, because each attempt blocks the group's
+     * writes.
+     */
     void onTransferFailed(String hostId, long nowNs) {
         leaders.onFailure(hostId, "", nowNs);
     }
@@ -219,7 +223,7 @@ final class Obstacles {
             }
         }
         new Departures(config, view)
-                .kept()
+                .reasonsToKeep()
                 .forEach((hostId, reason) -> lines.add("placement keeps leaving host " + hostId + ": " + reason));
         for (ClusterView.Group group : view.groups()) {
             String reason = group.isMoving()
@@ -237,7 +241,10 @@ final class Obstacles {
         return List.copyOf(lines);
     }
 
-    /** Why a group without a planned move stays on a leaving host, or off a host that it is pinned to. */
+    /**
+     * For a group without a planned move, explains why it stays on a leaving host or is missing from a host that it is
+     * pinned to.
+     */
     private static @Nullable String unplannedMoveProblem(
             ClusterView.Group group, PlacementConfig config, ClusterView view) {
         List<String> hosts = group.replicas().stream()

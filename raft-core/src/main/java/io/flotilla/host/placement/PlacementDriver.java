@@ -28,10 +28,10 @@ import org.slf4j.LoggerFactory;
  * Carries out the planner's moves while this host leads the metadata group. Runs on its own thread.
  *
  * <p>A round observes the memberships first and then reads the configuration linearizably. Each move is conditional on
- * the observed membership index. If a later driver has changed the group since the observation, the move fails. If it
- * changed the group before, this driver reads a configuration at least as new as the one that the later driver used. So
- * a deposed driver cannot undo its successor's work. A move that has begun is recorded in the group's own membership,
- * and continues without any driver.
+ * the observed membership index. If a later driver has changed the group since the observation, the move fails. If the
+ * later driver changed the group before the observation, this driver reads a configuration at least as new as the one
+ * that the later driver used. So a deposed driver cannot undo its successor's work. A move that has begun is recorded
+ * in the group's own membership, and continues without any driver.
  */
 final class PlacementDriver implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(PlacementDriver.class);
@@ -106,35 +106,36 @@ final class PlacementDriver implements EngineAgent {
                 || metadata.leader().replicaId() != metadata.config().replicaId()) {
             obstacles.clear();
             placement.publishProblems(List.of());
-            if (placement.takeRefresh(nowNs)) {
+            if (placement.beginRefreshIfDue(nowNs)) {
                 inFlight.add(placement.read(TIMEOUT));
             }
         } else if (finished != null) {
-            act(finished.join(), nowNs);
+            planAndStartMoves(finished.join(), nowNs);
         } else if (nowNs - roundAtNs >= 0 || plannedVersion != placement.version()) {
             roundAtNs = nowNs + IDLE_NS;
             plannedVersion = placement.version();
             round = placement
-                    .observe(plannedVersion, TIMEOUT)
+                    .pollHosts(plannedVersion, TIMEOUT)
                     .thenCompose(view -> placement.read(TIMEOUT).thenApply(config -> new Round(view, config)));
             inFlight.add(round);
         }
     }
 
-    private void act(Round observed, long nowNs) {
+    private void planAndStartMoves(Round observed, long nowNs) {
         PlacementConfig config = observed.config;
         if (config == null
                 || !observed.view.hosts().keySet().containsAll(config.hosts().keySet())) {
             return;
         }
         ClusterView view = obstacles.update(config, observed.view, nowNs);
-        List<Move> moves = obstacles.order(Planner.plan(config, view, leaders), view, nowNs);
+        List<Move> moves = obstacles.sortMoves(Planner.plan(config, view, leaders), view, nowNs);
         Set<Long> planned = new TreeSet<>();
         moves.stream().filter(move -> move.reason() != Move.Reason.LEADER).forEach(move -> planned.add(move.groupId()));
         placement.publishProblems(obstacles.describe(config, view, planned, nowNs));
         replaceBlockedLeaders(config, view);
-        start(moves, planned, config, view);
-        // A view from before a host began to leave may lack a group that was created on it since.
+        startMoves(moves, planned, config, view);
+        // A view taken before a host was marked as leaving may lack a group that has since been created on that
+        // host.
         if (config.version() == plannedVersion) {
             dropEmptyHosts(config, view);
         }
@@ -143,12 +144,12 @@ final class PlacementDriver implements EngineAgent {
                 : nowNs;
     }
 
-    private void start(List<Move> moves, Set<Long> planned, PlacementConfig config, ClusterView view) {
+    private void startMoves(List<Move> moves, Set<Long> planned, PlacementConfig config, ClusterView view) {
         PlacementConfig.Balancing limits = config.balancing();
         Map<String, Integer> busy = new TreeMap<>();
         int moving = 0;
         for (ClusterView.Group group : view.groups()) {
-            // Moves that are stuck, or are about to be replaced, must not use up the limits.
+            // Moves that are stuck, or are about to be replaced, must not count against the limits on concurrent moves.
             if (group.isMoving() && !planned.contains(group.groupId()) && Obstacles.moveProblem(group, view) == null) {
                 moving++;
                 group.replicas().stream()
@@ -162,7 +163,7 @@ final class PlacementDriver implements EngineAgent {
             if (move.reason() == Move.Reason.LEADER) {
                 if (moving == 0 && inFlight.size() < limits.maxTransfers()) {
                     String target = move.to().get(0);
-                    track(target, host.calls().transferIfResponsive(move.groupId(), target, TIMEOUT));
+                    trackTransfer(target, host.calls().transferIfResponsive(move.groupId(), target, TIMEOUT));
                 }
                 continue;
             }
@@ -186,12 +187,12 @@ final class PlacementDriver implements EngineAgent {
             String successor = managed && group.isMoving() ? Obstacles.successorOfBlockedLeader(group, view) : null;
             if (successor != null
                     && transfers.size() < Math.max(1, config.balancing().maxTransfers())) {
-                track(successor, host.calls().transfer(group.groupId(), successor, TIMEOUT));
+                trackTransfer(successor, host.calls().transfer(group.groupId(), successor, TIMEOUT));
             }
         }
     }
 
-    private void track(String toHost, CompletableFuture<?> result) {
+    private void trackTransfer(String toHost, CompletableFuture<?> result) {
         transfers.add(new Transfer(toHost, result));
         inFlight.add(result);
     }
@@ -205,14 +206,14 @@ final class PlacementDriver implements EngineAgent {
                 move.reason());
         SortedMap<String, MemberSpec> target = new TreeMap<>();
         move.to().forEach(id -> target.put(id, MemberSpec.voter("")));
-        // Runs on the leader, because the plan uses the leader's view of lost members, which the local replica may not
-        // share. A timeout leaves the change pending, and the next round sees it.
+        // Run the change on the leader, because the plan uses the leader's view of lost members, which the local
+        // replica may not share. A timeout leaves the change pending, and the next round sees it.
         inFlight.add(host.calls()
                 .changeOnLeader(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), TIMEOUT));
     }
 
     private void dropEmptyHosts(PlacementConfig config, ClusterView view) {
-        Set<String> empty = new Departures(config, view).droppable();
+        Set<String> empty = new Departures(config, view).droppableHosts();
         if (!empty.isEmpty()) {
             Map<String, PlacementConfig.Host> remaining = new TreeMap<>(config.hosts());
             remaining.keySet().removeAll(empty);

@@ -65,15 +65,18 @@ final class Survey {
         this.timeout = timeout;
     }
 
-    /** Also asks hosts outside the configuration, on which a group may have been created. Call before {@link #ask}. */
-    void include(Collection<String> others) {
+    /**
+     * Also asks hosts outside the configuration, on which a group may have been created. Call before
+     * {@link #pollHosts}.
+     */
+    void includeHosts(Collection<String> others) {
         others.forEach(host -> asked.put(host, fetch(host, 0, new HostReport(), Long.MIN_VALUE)));
     }
 
-    /** Asks these hosts, then the members of their groups that were not asked yet. */
-    CompletableFuture<ClusterView> ask(Collection<String> hosts) {
+    /** Polls these hosts, and then any other hosts that have members of their groups. */
+    CompletableFuture<ClusterView> pollHosts(Collection<String> hosts) {
         hosts.forEach(host -> asked.put(host, fetch(host, version, new HostReport(), Long.MIN_VALUE)));
-        return Futures.settled(asked.values())
+        return Futures.allSettled(asked.values())
                 .thenComposeAsync(
                         all -> {
                             asked.forEach((host, answer) -> {
@@ -88,7 +91,9 @@ final class Survey {
                             Set<String> more = new TreeSet<>();
                             groups.values().forEach(row -> row.members().forEach(member -> more.add(member.hostId())));
                             more.removeAll(asked.keySet());
-                            return more.isEmpty() ? findDeleted().thenApplyAsync(done -> view(), executor) : ask(more);
+                            return more.isEmpty()
+                                    ? findDeleted().thenApplyAsync(done -> view(), executor)
+                                    : pollHosts(more);
                         },
                         executor);
     }
@@ -108,8 +113,8 @@ final class Survey {
     }
 
     /**
-     * Asks the hosts whether the voters that they did not report as running were deleted. Unlike a stopped replica, a
-     * deleted replica never returns.
+     * For each voter that was not reported as running, asks its host whether the voter was deleted. Unlike a stopped
+     * replica, a deleted replica never returns.
      */
     private CompletableFuture<?> findDeleted() {
         SortedMap<String, List<ReplicaKey>> missing = new TreeMap<>();
@@ -127,7 +132,7 @@ final class Survey {
         List<CompletableFuture<?>> answers = new ArrayList<>();
         missing.forEach((host, keys) ->
                 answers.add(findDeleted(host, keys.subList(0, Math.min(MAX_MISSING, keys.size())))));
-        return Futures.settled(answers); // ignores failures: an older host lacks the service
+        return Futures.allSettled(answers); // ignores failures: an older host lacks the service
     }
 
     private CompletableFuture<?> findDeleted(String host, List<ReplicaKey> keys) {

@@ -208,6 +208,6 @@ class AddressBookTest {
     }
 
     private String own(String address) {
-        return new AddressBook("h1", address, transport, Map.of(), records).own();
+        return new AddressBook("h1", address, transport, Map.of(), records).ownAddress();
     }
 }

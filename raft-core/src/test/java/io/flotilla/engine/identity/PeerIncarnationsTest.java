@@ -13,13 +13,13 @@ class PeerIncarnationsTest {
     void aPinOnItsWayIsKnownAndDoesNotCount() {
         assertThat(pins.beginPin("h2", 5)).isTrue();
         assertThat(pins.beginPin("h2", 6)).as("one pin for a host").isFalse();
-        assertThat(pins.known("h2")).isEqualTo(5);
+        assertThat(pins.pinnedOrPendingStore("h2")).isEqualTo(5);
         assertThat(pins.isPinned("h2")).isFalse();
         assertThat(pins.durablePin("h2")).isNull();
         pins.onPinDurable("h2", 5);
         assertThat(pins.isPinned("h2")).isTrue();
         assertThat(pins.beginPin("h2", 6)).isFalse();
-        assertThat(pins.known("h2")).isEqualTo(5);
+        assertThat(pins.pinnedOrPendingStore("h2")).isEqualTo(5);
     }
 
     @Test
@@ -28,11 +28,11 @@ class PeerIncarnationsTest {
                 .as("another incarnation of ours")
                 .isFalse();
         pins.onPinnedByDurable("h2", 6);
-        assertThat(pins.missing(List.of("h2", "h3"))).containsExactly("h2", "h3");
+        assertThat(pins.hostsYetToPin(List.of("h2", "h3"))).containsExactly("h2", "h3");
         assertThat(pins.isNewlyPinnedBy("h2", 7)).isTrue();
-        assertThat(pins.missing(List.of("h2"))).as("not durable yet").containsExactly("h2");
+        assertThat(pins.hostsYetToPin(List.of("h2"))).as("not durable yet").containsExactly("h2");
         pins.onPinnedByDurable("h2", 7);
         assertThat(pins.isNewlyPinnedBy("h2", 7)).as("no news").isFalse();
-        assertThat(pins.missing(List.of("h2", "h3"))).containsExactly("h3");
+        assertThat(pins.hostsYetToPin(List.of("h2", "h3"))).containsExactly("h3");
     }
 }

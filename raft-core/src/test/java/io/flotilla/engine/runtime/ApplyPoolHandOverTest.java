@@ -34,7 +34,7 @@ class ApplyPoolHandOverTest {
         assertThat(handOver(done[0])).isEqualTo(ROUNDS);
         second.join();
         assertThat(waitedFor[0]).isEqualTo(ROUNDS);
-        assertThat(pool.stop(20_000, ActiveReplicas.stopped("this test"))).isTrue();
+        assertThat(pool.stop(20_000, ActiveReplicas.stoppedError("this test"))).isTrue();
         assertThat(done[0]).hasValue(ROUNDS);
         assertThat(done[1]).hasValue(ROUNDS);
         assertThat(failure).hasNullValue();
@@ -75,7 +75,7 @@ class ApplyPoolHandOverTest {
             waiting.incrementAndGet();
         }
         CompletableFuture<Boolean> ended =
-                CompletableFuture.supplyAsync(() -> pool.stop(10_000, ActiveReplicas.stopped("the test")));
+                CompletableFuture.supplyAsync(() -> pool.stop(10_000, ActiveReplicas.stoppedError("the test")));
         // Only when the stop has begun may the thread go on: it ends then with most of it undone.
         Awaitility.await().until(() -> {
             boolean taken = pool.offer(done::incrementAndGet);

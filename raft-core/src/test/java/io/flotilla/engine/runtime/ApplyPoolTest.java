@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Threads that hang are replaced, a bounded number of times, and end when they come back. */
 class ApplyPoolTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
-    private final FlotillaException cause = ActiveReplicas.stopped("this test");
+    private final FlotillaException cause = ActiveReplicas.stoppedError("this test");
 
     private final Clock clock = () -> 1;
     private final ApplyPool pool = new ApplyPool("apply", 1, 1_000, clock);
@@ -58,27 +58,31 @@ class ApplyPoolTest {
     private void hangAndReport(int count) {
         hang();
         await().atMost(PATIENCE).until(() -> hanging.get() == count);
-        pool.watch(0);
-        pool.watch(1_000);
+        pool.checkForStuckTasks(0);
+        pool.checkForStuckTasks(1_000);
     }
 
     @Test
     void workThatReturnsInTimeIsNotReported() {
         hang();
         await().atMost(PATIENCE).until(() -> hanging.get() == 1);
-        pool.watch(0);
-        pool.watch(999);
-        assertThat(pool.stuck()).isEmpty();
+        pool.checkForStuckTasks(0);
+        pool.checkForStuckTasks(999);
+        assertThat(pool.describeStuckTasks()).isEmpty();
     }
 
     @Test
     void anotherThreadTakesThePlaceOfOneThatHangs() {
         hangAndReport(1);
-        assertThat(pool.stuck()).singleElement().asString().contains("STUCK").contains("apply-0");
+        assertThat(pool.describeStuckTasks())
+                .singleElement()
+                .asString()
+                .contains("STUCK")
+                .contains("apply-0");
         pool.offer(done::incrementAndGet);
         await().atMost(PATIENCE).until(() -> done.get() == 1);
         gate.countDown();
-        await().atMost(PATIENCE).until(() -> pool.stuck().isEmpty());
+        await().atMost(PATIENCE).until(() -> pool.describeStuckTasks().isEmpty());
         pool.offer(done::incrementAndGet);
         await().atMost(PATIENCE).until(() -> done.get() == 3);
         await("the thread that came back ends")
@@ -92,13 +96,13 @@ class ApplyPoolTest {
         for (int i = 1; i <= Limits.MAX_REPLACED_THREADS + 1; i++) {
             hangAndReport(i);
         }
-        assertThat(pool.stuck()).hasSize(Limits.MAX_REPLACED_THREADS + 1);
+        assertThat(pool.describeStuckTasks()).hasSize(Limits.MAX_REPLACED_THREADS + 1);
         pool.offer(done::incrementAndGet);
-        pool.watch(2_000);
+        pool.checkForStuckTasks(2_000);
         assertThat(done).hasValue(0);
         gate.countDown();
         await().atMost(PATIENCE).until(() -> done.get() == Limits.MAX_REPLACED_THREADS + 2);
-        await().atMost(PATIENCE).until(() -> pool.stuck().isEmpty());
+        await().atMost(PATIENCE).until(() -> pool.describeStuckTasks().isEmpty());
     }
 
     @Test
@@ -112,12 +116,12 @@ class ApplyPoolTest {
                 awaitUninterrupted(goOn);
             });
             begun.await();
-            pool.watch(0);
-            pool.watch(1_000);
+            pool.checkForStuckTasks(0);
+            pool.checkForStuckTasks(1_000);
             pool.offer(done::incrementAndGet);
             await("work beside hang " + i).atMost(PATIENCE).until(() -> done.get() == expected);
             goOn.countDown();
-            await().atMost(PATIENCE).until(() -> pool.stuck().isEmpty());
+            await().atMost(PATIENCE).until(() -> pool.describeStuckTasks().isEmpty());
         }
     }
 

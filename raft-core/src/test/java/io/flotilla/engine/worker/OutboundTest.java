@@ -69,14 +69,14 @@ class OutboundTest {
     void whatWasInAFrameThatWasTakenHasLeft() {
         taken.addAll(List.of(true, false));
         sendInFramesOfTheirOwn(1, 2);
-        assertThat(outbound.unsent()).containsExactly(2L);
+        assertThat(outbound.unsentRequestIds()).containsExactly(2L);
     }
 
     @Test
     void whatWasInTheFrameBehindADroppedOneHasLeft() {
         taken.addAll(List.of(false, true));
         sendInFramesOfTheirOwn(3, 4);
-        assertThat(outbound.unsent()).containsExactly(3L);
+        assertThat(outbound.unsentRequestIds()).containsExactly(3L);
     }
 
     private void sendInFramesOfTheirOwn(long... requestIds) {

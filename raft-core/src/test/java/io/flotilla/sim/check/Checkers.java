@@ -42,7 +42,7 @@ public final class Checkers {
                 new OneLeaderPerTerm(),
                 new OneVotePerTerm(),
                 new TermsNeverFall(),
-                new PersistBeforePromise(),
+                new PersistBeforeSend(),
                 new LeaderAppendOnly(),
                 new LogMatching(),
                 new OneChange(),

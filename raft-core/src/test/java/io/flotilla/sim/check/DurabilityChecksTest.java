@@ -16,7 +16,7 @@ import io.flotilla.spi.RecoveredLog;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** {@link PersistBeforePromise} and {@link Recovery}: only durable state counts, and it survives a restart. */
+/** {@link PersistBeforeSend} and {@link Recovery}: only durable state counts, and it survives a restart. */
 class DurabilityChecksTest {
     @Test
     void aRequestForVotesWaitsForTheOwnVote() {

@@ -8,7 +8,7 @@ import io.flotilla.sim.World;
  * {@link Invariant#PERSIST_BEFORE_PROMISE} (thesis §3.8): a vote, a vote request or an acknowledgement is sent only
  * once the state that it reveals is durable.
  */
-final class PersistBeforePromise implements Checker.OnSend {
+final class PersistBeforeSend implements Checker.OnSend {
     @Override
     public void onSend(World world, GroupFacts group, ReplicaFacts replica, MessageScan message) {
         MessageKind kind = message.kind();

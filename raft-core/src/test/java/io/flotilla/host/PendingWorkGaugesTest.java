@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What waits in a host can be asked for, and a host at rest has nothing ({@code Invariant.BOUNDED}). */
-class UnderWayTest {
+class PendingWorkGaugesTest {
     private static final Duration LONG = Duration.ofSeconds(30);
     private static final List<String> HOSTS = List.of("h1", "h2", "h3");
 
