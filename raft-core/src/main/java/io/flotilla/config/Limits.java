@@ -16,12 +16,12 @@ public final class Limits {
     /** The maximum handshake frame size in bytes. Small, because the peer is not identified yet. */
     public static final int MAX_HANDSHAKE_BYTES = 4096;
 
-    /** The maximum payload of an entry in bytes. An entry and its headers must fit in one frame. */
+    /** The maximum payload of a command outside a session, in bytes. An entry and its headers must fit in one frame. */
     public static final int MAX_PAYLOAD_BYTES = MAX_FRAME_BYTES - 4096;
 
     /**
-     * The maximum payload of a session command in bytes. Leaves room for a header, such as a condition, around the largest
-     * plain payload. Hosts of release 0.3 replicate and apply such commands, but cannot be asked to propose
+     * The maximum payload of a session command in bytes. Leaves room for a header, such as a condition, around the
+     * largest plain payload. Hosts of release 0.3 replicate and apply such commands, but cannot be asked to propose
      * more than {@link #MAX_PAYLOAD_BYTES}.
      */
     public static final int MAX_SESSION_PAYLOAD_BYTES = MAX_PAYLOAD_BYTES + 64;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *     control commands, client requests, then timers.
  *   2 Pass committed, durable entries to the state machines, complete futures, and batch proposals into
  *     one block per group.
- *   3 Send one frame per peer, before its entries are durable locally (Raft thesis §10.2.1).
+ *   3 Send the batched frames of each peer, before their entries are durable locally (Raft thesis §10.2.1).
  *   4 Submit one write batch for all changed groups to the log writer.
  * </pre>
  *

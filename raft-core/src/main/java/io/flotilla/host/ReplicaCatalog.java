@@ -51,7 +51,7 @@ public final class ReplicaCatalog {
         /** The protocol state at the last stop; null if the log is missing. */
         @Nullable
         InitialState restart;
-        /** The reason of a quarantine that was recorded before the host was opened. */
+        /** The quarantine reason last read from the log store; null if there is none, or once resumed. */
         volatile @Nullable String quarantine;
         /** Whether the replica failed in this process, so its state must be read from the log store again. */
         boolean failed;

@@ -29,7 +29,7 @@ final class Outbox {
     private final ArrayList<Message.AfterPersist> unflushed = new ArrayList<>();
     /** Messages that wait for the write of the term and vote. */
     private final ArrayDeque<Held> heldForTerm = new ArrayDeque<>(2);
-    /** Messages that wait for the write that was newest when they were flushed. */
+    /** Messages that are held until all writes issued before their {@link #flush} call are durable. */
     private final ArrayDeque<Held> heldForWrite = new ArrayDeque<>(2);
 
     Outbox(Durability durability) {

@@ -261,7 +261,7 @@ final class Progress {
         return caughtUp && caughtUpAtNs - sinceNs >= 0;
     }
 
-    /** A probe was sent. Pauses until its response. */
+    /** A probe was sent. Pauses replication until the member answers it or a later heartbeat. */
     void onProbeSent() {
         paused = true;
         mayResume = false;

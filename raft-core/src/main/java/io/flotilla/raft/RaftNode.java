@@ -239,7 +239,8 @@ public final class RaftNode {
     }
 
     /**
-     * The size of the entries in memory. Excludes a leader's unapplied entries, which are accounted for as proposals.
+     * The size of the entries in memory. Unapplied entries count only on a follower that knows its leader; a leader
+     * counts them as proposals.
      */
     public long heldBytes() {
         InMemoryLog memory = raft.log().memory();
@@ -322,7 +323,10 @@ public final class RaftNode {
         return raft.timeoutNowTerm != 0;
     }
 
-    /** True for a leader that has committed an entry of its own term (thesis §6.4), and for a follower that knows such a leader's commit. */
+    /**
+     * True for a leader that has committed an entry of its own term (thesis §6.4), and for a follower that knows such a
+     * leader's commit.
+     */
     public boolean hasCommittedInTerm() {
         return raft.leaderId() != 0 && raft.log().termAt(raft.log().commit()) == raft.term();
     }

@@ -86,7 +86,7 @@ final class MemberHosts {
         return this;
     }
 
-    /** Returns a copy with those non-members of {@code before} that are still not members. */
+    /** Returns a copy that carries over the non-members from {@code before}, unless they have since joined. */
     MemberHosts withNonMembersOf(MemberHosts before) {
         MemberHosts all = this;
         for (int i = before.members; i < before.ids.length; i++) {

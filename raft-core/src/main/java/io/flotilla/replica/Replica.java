@@ -224,7 +224,7 @@ public final class Replica extends Scheduled {
         requests().add(request, nowNs);
     }
 
-    /** Queues a read or a change of the membership. */
+    /** Queues a request to read or change the membership. */
     public void queueMembershipCall(Request request) {
         requests().addMembershipCall(request);
     }

@@ -149,7 +149,10 @@ public final class ReplicaMachine {
         }
     }
 
-    /** Whether an update, a sync or a snapshot is in progress, so that closing would have to wait. Thread safe. */
+    /**
+     * Whether an update, a leader callback, a sync or a snapshot is in progress, so that closing would have to wait.
+     * Thread safe.
+     */
     public boolean isBusy() {
         return busy || saving;
     }

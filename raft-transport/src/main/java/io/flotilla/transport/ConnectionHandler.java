@@ -101,8 +101,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     /** Closes the connection and counts the reason. Only the first call has an effect. */
     final void close(CloseReason reason, String problem) {
         if (beginClose(reason, problem) && ctx != null) {
-            // Bypass the TLS handler until its handshake is done, because it would delay the close for a handshake
-            // step.
+            // During the handshake, bypass the TLS handler: it would wait for the pending step before closing.
             unwatched((secured ? ctx : ctx.pipeline().firstContext()).close());
         }
     }

@@ -414,7 +414,7 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onLeadership(Replica replica) {
-        // End all agreements: the next leader may be unable to reach a replica that relies on the former leader.
+        // End all support: a member that the new leader cannot reach would keep relying on the old leader's pulses.
         onGone(replica);
         replica.sleep().triedElection &= replica.raft().leaderId() == 0;
     }

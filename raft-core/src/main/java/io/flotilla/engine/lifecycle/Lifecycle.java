@@ -160,7 +160,7 @@ public final class Lifecycle {
         }
     }
 
-    /** Lets the group's next invitation be reported, because the host did not act on the last one. */
+    /** Clears a declined invitation, so that the next one is not ignored as a duplicate. */
     public void onDeclined(long groupId) {
         invited.remove(groupId);
     }
@@ -202,7 +202,7 @@ public final class Lifecycle {
         PeerIncarnations pins = host.incarnations();
         List<String> missing = awaitedHosts(start);
         if (missing.isEmpty()) {
-            if (acceptedBy.remove(groupId) != null) { // written before the first vote or acknowledgement
+            if (acceptedBy.remove(groupId) != null) { // persist the peers' acceptance before voting or acknowledging
                 writes.add(pins.initialStores()
                         .recordAcceptance(
                                 groupId, handle.groupUid(), handle.membership(), pins.ownHostId(), pins.ownStore()));

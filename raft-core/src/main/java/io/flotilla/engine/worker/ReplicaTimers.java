@@ -59,7 +59,7 @@ final class ReplicaTimers {
         this.wheel = new TimerWheel(timers.nowNs());
     }
 
-    /** The number of timers, excluding the timers for requests that wait at suspended replicas. */
+    /** The number of timers, not counting those of suspended replicas. */
     int count() {
         return wheel.count() - suspendedTimers;
     }

@@ -48,8 +48,8 @@ final class Departures {
     }
 
     /**
-     * Returns why a group may still need a replica that {@code host} has not reported; null if no group can need one.
-     * Only a group's leader can rule that out.
+     * Returns why the host cannot be dropped yet, or null. It may hold unreported replicas, and only their leaders know
+     * whether those are still members.
      */
     private static @Nullable String reasonToKeep(PlacementConfig config, ClusterView.Host host, Set<Long> led) {
         if (!host.up()) {

@@ -80,7 +80,10 @@ final class GroupIndex {
         }
     }
 
-    /** Whether any indexed replica is removed, or is first written by the current batch. Writer thread only. */
+    /**
+     * Whether the index has a tombstone. A new replica counts as one until its first batch is written. Writer thread
+     * only.
+     */
     boolean hasTombstones() {
         return notAlive > 0;
     }

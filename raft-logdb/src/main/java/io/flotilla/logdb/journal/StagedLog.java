@@ -45,8 +45,8 @@ final class StagedLog {
     long lastTerm;
 
     /**
-     * The terms after the batch. Null as long as they can be derived from the published terms, the appended blocks and
-     * {@link #base}.
+     * The log's term runs once this batch commits. Null while they can be derived from the published terms, the
+     * appended blocks and {@link #base}.
      */
     @Nullable
     TermRuns terms;

@@ -106,7 +106,7 @@ final class Load {
         return acked.get();
     }
 
-    /** The number of records that could not be written in time. */
+    /** The number of records whose write was refused or timed out. */
     int failed() {
         return failed.get();
     }

@@ -112,7 +112,7 @@ public final class MemberChanges {
      * @param hostId its id; null if {@code address} is given
      */
     public CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId) {
-        if (ownHostId.equals(idOf(address, hostId)) && isMemberOfNone()) {
+        if (ownHostId.equals(idOf(address, hostId)) && belongsToNoGroup()) {
             return completed(MemberChange.done());
         }
         return withCurrentMemberships(entries -> remove(membershipsOf(entries), address, hostId));
@@ -370,7 +370,7 @@ public final class MemberChanges {
         return all;
     }
 
-    private boolean isMemberOfNone() {
+    private boolean belongsToNoGroup() {
         return localMemberships().isEmpty();
     }
 

@@ -116,19 +116,20 @@ public final class HostKvService implements KvService {
 
     @Override
     public CompletableFuture<MemberChange> join(String address, @Nullable String hostId, long store, String zone) {
-        return change(() -> joinEveryGroup(address, hostId, store), () -> parts.placed.join(address, hostId, zone));
+        return runMembershipChange(
+                () -> joinEveryGroup(address, hostId, store), () -> parts.placed.join(address, hostId, zone));
     }
 
     @Override
     public CompletableFuture<MemberChange> remove(@Nullable String address, @Nullable String hostId) {
-        return change(
+        return runMembershipChange(
                 () -> parts.members.remove(address, hostId).thenCompose(this::withObstacle),
                 () -> parts.placed.remove(address, hostId));
     }
 
     @Override
     public CompletableFuture<MemberChange> cancel() {
-        return change(parts.members::cancel, parts.placed::cancel);
+        return runMembershipChange(parts.members::cancel, parts.placed::cancel);
     }
 
     private CompletableFuture<MemberChange> joinEveryGroup(String address, @Nullable String hostId, long store) {
@@ -157,7 +158,7 @@ public final class HostKvService implements KvService {
         });
     }
 
-    private CompletableFuture<MemberChange> change(
+    private CompletableFuture<MemberChange> runMembershipChange(
             Supplier<CompletableFuture<MemberChange>> everyGroup, Supplier<CompletableFuture<MemberChange>> placed) {
         return CompletableFuture.completedFuture(host.placement().cached() == null ? everyGroup : placed)
                 .thenComposeAsync(Supplier::get, parts.adminPool);

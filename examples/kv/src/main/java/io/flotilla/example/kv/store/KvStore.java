@@ -118,7 +118,7 @@ public final class KvStore implements AutoCloseable {
         if (pending == null && now.writing() != null) {
             pending = now.writing().appliedByGroup().get(groupId);
         }
-        return pending != null ? pending : record(groupId).appliedIndex();
+        return pending != null ? pending : getOrCreateRecord(groupId).appliedIndex();
     }
 
     /** Applies a batch of commands atomically. If one is malformed, none is applied. */
@@ -126,7 +126,7 @@ public final class KvStore implements AutoCloseable {
         requireUsable();
         awaitCapacity();
         Map<DataKey, KvValue> writes =
-                new CommandRun(this, groupId, record(groupId).generation()).execute(batch);
+                new CommandRun(this, groupId, getOrCreateRecord(groupId).generation()).execute(batch);
         rotating.readLock().lock();
         try {
             PendingLayer active = layers.active();
@@ -183,9 +183,9 @@ public final class KvStore implements AutoCloseable {
             return KvValue.ABSENT; // too long to have been stored
         }
         while (true) {
-            GroupRecord before = record(groupId);
+            GroupRecord before = getOrCreateRecord(groupId);
             KvValue value = get(new DataKey(groupId, before.generation(), key));
-            if (record(groupId).generation() == before.generation()) {
+            if (getOrCreateRecord(groupId).generation() == before.generation()) {
                 return value;
             }
         }
@@ -235,7 +235,7 @@ public final class KvStore implements AutoCloseable {
 
     private KvView view(long groupId, UnaryOperator<NavigableMap<DataKey, KvValue>> capture) throws KvStoreException {
         while (true) {
-            int generation = record(groupId).generation();
+            int generation = getOrCreateRecord(groupId).generation();
             // The layers are read first, so any layer that was flushed before is visible in the transaction.
             List<NavigableMap<DataKey, KvValue>> pending = new ArrayList<>();
             Layers now = layers;
@@ -249,7 +249,7 @@ public final class KvStore implements AutoCloseable {
                     groupId,
                     new GroupRecord(generation, appliedIndex(groupId)),
                     pending);
-            if (record(groupId).generation() == generation) {
+            if (getOrCreateRecord(groupId).generation() == generation) {
                 return view;
             }
             view.close();
@@ -345,7 +345,7 @@ public final class KvStore implements AutoCloseable {
         closing.readLock().lock();
         try {
             requireOpen();
-            return new KvSnapshot(environment.beginRead(), groupId, record(groupId));
+            return new KvSnapshot(environment.beginRead(), groupId, getOrCreateRecord(groupId));
         } finally {
             closing.readLock().unlock();
         }
@@ -360,7 +360,7 @@ public final class KvStore implements AutoCloseable {
         closing.readLock().lock();
         try {
             requireOpen();
-            SnapshotRecovery recovery = new SnapshotRecovery(environment, groupId, record(groupId));
+            SnapshotRecovery recovery = new SnapshotRecovery(environment, groupId, getOrCreateRecord(groupId));
             groups.put(groupId, recovery.run(in, stop));
             recovery.removePrevious();
         } catch (LmdbException e) {
@@ -379,7 +379,7 @@ public final class KvStore implements AutoCloseable {
         closing.readLock().lock();
         try {
             requireOpen();
-            SnapshotRecovery recovery = new SnapshotRecovery(environment, groupId, record(groupId));
+            SnapshotRecovery recovery = new SnapshotRecovery(environment, groupId, getOrCreateRecord(groupId));
             groups.put(groupId, recovery.installEmptyState());
             recovery.removePrevious();
         } catch (LmdbException e) {
@@ -470,7 +470,7 @@ public final class KvStore implements AutoCloseable {
                 environment.put(txn, keyView, entry.getValue());
             }
             for (Map.Entry<Long, Long> entry : layer.appliedByGroup().entrySet()) {
-                GroupRecord previous = record(entry.getKey());
+                GroupRecord previous = getOrCreateRecord(entry.getKey());
                 writeRecord(environment, txn, entry.getKey(), new GroupRecord(previous.generation(), entry.getValue()));
             }
             txn.commit();
@@ -496,7 +496,7 @@ public final class KvStore implements AutoCloseable {
         environment.groups.put(txn, key, value);
     }
 
-    private GroupRecord record(long groupId) {
+    private GroupRecord getOrCreateRecord(long groupId) {
         return groups.computeIfAbsent(groupId, id -> GroupRecord.NEW);
     }
 

@@ -73,7 +73,7 @@ public final class DiskMap implements AutoCloseable {
      */
     private final Dbi<ByteBuffer> head;
 
-    /** Buffered changes; an empty value marks a deletion. */
+    /** Buffered changes; {@code Optional.empty()} marks a deletion. */
     private final Map<ByteBuffer, Optional<byte[]>> pending = new ConcurrentHashMap<>();
 
     private final AtomicLong pendingBytes = new AtomicLong();

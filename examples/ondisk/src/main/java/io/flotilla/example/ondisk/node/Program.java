@@ -48,7 +48,7 @@ public final class Program {
         }
     }
 
-    /** Runs a server until SIGTERM or SIGINT. Otherwise as {@link #run}. */
+    /** Runs a server until SIGTERM or SIGINT. Handles arguments and errors as {@link #run} does. */
     public static void serve(String[] arguments, String usage, Start start) {
         run(arguments, usage, all -> {
             AutoCloseable server = start.start(all);
