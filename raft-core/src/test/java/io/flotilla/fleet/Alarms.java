@@ -37,7 +37,12 @@ final class Alarms {
     /** A call whose description starts with this throws on h1. */
     String failing = "nothing";
 
+    /** Runs in the failing call, before it throws. */
+    Runnable beforeFailure = () -> {};
+
     boolean keepsDeadlines;
+    /** Whether snapshots omit the time, as those of a version without timers do. */
+    boolean savesNoTime;
 
     private final Map<String, List<String>> calls = new TreeMap<>();
 
@@ -74,6 +79,7 @@ final class Alarms {
         private void record(String call) {
             calls(host).add(call);
             if (host.equals("h1") && call.startsWith(failing)) {
+                beforeFailure.run();
                 throw new IllegalStateException("injected");
             }
         }
@@ -131,7 +137,7 @@ final class Alarms {
         @Override
         public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws IOException {
             DataOutputStream data = new DataOutputStream(out);
-            data.writeLong(timeMs);
+            data.writeLong(savesNoTime ? 0 : timeMs);
             for (long deadline : deadlines) {
                 data.writeLong(deadline);
             }

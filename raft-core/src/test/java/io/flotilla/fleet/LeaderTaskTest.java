@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.client.Session;
+import io.flotilla.client.SessionCommand;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,5 +81,30 @@ class LeaderTaskTest {
         assertThat(alarms.calls("h1"))
                 .filteredOn(call -> call.startsWith("command"))
                 .hasSize(1);
+    }
+
+    @Test
+    void quarantineAtTheStartOfASnapshotInstallStopsTheTasks() {
+        alarms.failing = "command";
+        alarms.beforeFailure = () -> {
+            transferTo(2);
+            fleet.stage.partition(List.of("h1"), List.of("h2", "h3", "h4"));
+            // Commands of a closed session fill the retained log without reaching the state machine.
+            Session session = fleet.await(fleet.host(2).openSession(1, TIMEOUT));
+            SessionCommand filler = session.prepare(new byte[1_000_000]);
+            fleet.await(session.close(TIMEOUT));
+            for (int i = 0; i < 45; i++) {
+                fleet.until(fleet.host(2).propose(filler, TIMEOUT)::isDone);
+            }
+            fleet.await(fleet.host(2).snapshot(1, TIMEOUT));
+            fleet.stage.runFor(1_000);
+            fleet.stage.heal();
+            fleet.until(() -> fleet.host(1).info(1).role().equals("installing"));
+        };
+        var unused = writeInTerm(1, term);
+        fleet.until(() -> fleet.host(1).status().contains("quarantined"));
+        fleet.stage.runFor(1_000);
+        assertThat(fleet.host(1).status()).contains("injected");
+        assertThat(alarms.calls("h1")).endsWith("stop " + term);
     }
 }

@@ -103,4 +103,19 @@ class RoutingTest {
                 Outcome.NOT_APPLIED);
         assertThat(fleet.write(4).value()).isEqualTo(1);
     }
+
+    @Test
+    void requestThatJoinsALookupJustBeforeItsEndFindsANewGroup() {
+        fleet.start(5);
+        fleet.stage.runFor(2_000);
+        fleet.mute(4, 5);
+        long startMs = fleet.stage.nowMs();
+        var unused = outsider.propose(3, Fleet.COMMAND, TIMEOUT);
+        fleet.stage.runFor(50);
+        fleet.create(3, 1);
+        fleet.stage.runFor(startMs + 995 - fleet.stage.nowMs());
+
+        assertThat(fleet.await(outsider.propose(3, Fleet.COMMAND, TIMEOUT)).value())
+                .isPositive();
+    }
 }

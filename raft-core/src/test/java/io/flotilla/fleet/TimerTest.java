@@ -16,6 +16,7 @@ import io.flotilla.model.MemberSpec;
 import io.flotilla.spi.TransportException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -158,5 +159,61 @@ class TimerTest {
                 EntryBlockBuilder.single(EntryKind.TIMER, COMMAND, 1, 1, 1).bytes();
         assertThatThrownBy(() -> EntryBlock.parse(tooShort, 0, tooShort.length, 1))
                 .isInstanceOf(CorruptBlockException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void replicasAgreeAfterALeaderThatWasUpgradedLast(int nextLeader) {
+        alarms.set(Alarms.NO_TIMER);
+        fleet.stage.runFor(100_000);
+        alarms.set(Alarms.NO_TIMER);
+        fleet.stage.runFor(500);
+        alarms.savesNoTime = true;
+        fleet.await(fleet.host(3).snapshot(1, TIMEOUT));
+        alarms.savesNoTime = false;
+        fleet.restart(3);
+        fleet.stage.runFor(2_000);
+        fleet.await(fleet.host(1).transferLeadership(1, 3, TIMEOUT));
+
+        long dueMs = alarms.set(10_000);
+        fleet.await(fleet.host(3).transferLeadership(1, nextLeader, TIMEOUT));
+        alarms.set(0);
+        fleet.stage.runFor(11_000);
+        assertThat(alarms.firedMs).hasSize(2);
+        assertThat(alarms.firedMs.lastEntry().getValue()).isGreaterThanOrEqualTo(dueMs);
+        for (String host : List.of("h1", "h2", "h3")) {
+            assertThat(alarms.calls(host))
+                    .endsWith("fired " + alarms.firedMs.firstKey(), "fired " + alarms.firedMs.lastKey());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void moveToANewHostLosesNoTime(int caller) {
+        long dueMs = alarms.set(50_000);
+        fleet.stage.runFor(30_000);
+        var unused = fleet.host(caller).reconfigure(1, Map.of("h4", MemberSpec.voter("")), TIMEOUT);
+        assertFires(dueMs, 2_000);
+        assertThat(fleet.host(4).leader(1).hostId()).isEqualTo("h4");
+    }
+
+    @Test
+    void firesWhileProposalsFillTheMemoryLimit() {
+        Map<Long, String> members = Map.of(1L, "h1", 2L, "h2");
+        // Each command counts 72 bytes, so they fill this limit exactly.
+        members.forEach((id, host) -> fleet.stage
+                .host(host)
+                .startReplica(new GroupConfig(2, id, members, 1_000, 72 * 15_000), fleet.factory(host, 2)));
+        fleet.await(fleet.host(1).transferLeadership(2, 1, TIMEOUT));
+        fleet.await(alarms.client(1, 2).propose(500L, TIMEOUT));
+        fleet.stage.setDelays(70);
+        for (int ms = 0; ms < 2_000 && alarms.firedMs.isEmpty(); ms++) {
+            CompletableFuture<?> write;
+            do {
+                write = alarms.client(1, 2).propose(Alarms.NO_TIMER, TIMEOUT);
+            } while (!write.isDone());
+            fleet.stage.runFor(1);
+        }
+        assertThat(alarms.firedMs).hasSize(1);
     }
 }
