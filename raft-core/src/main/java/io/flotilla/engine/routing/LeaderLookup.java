@@ -4,9 +4,13 @@ import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
+import io.flotilla.request.Request;
 import io.flotilla.spi.Transport;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +49,8 @@ final class LeaderLookup {
         boolean groupExists;
         /** Whether some peer was not connected, for example because this host has just started. */
         boolean incomplete;
-        /** A request has arrived since all peers were last asked, so their answers may predate its group. */
-        boolean outdated;
+        /** The requests that have arrived since all peers were last asked. The answers may predate their group. */
+        final List<Request> joined = new ArrayList<>(0);
 
         Lookup(long nowNs) {
             startedNs = nowNs;
@@ -88,16 +92,21 @@ final class LeaderLookup {
     }
 
     /** Starts a lookup, unless one is running or the cached leader is usable. */
-    Result find(long groupId) {
+    Result find(Request request) {
+        long groupId = request.groupId();
         Lookup running = lookups.get(groupId);
         if (running != null) {
-            running.outdated = true;
+            running.joined.add(request);
             return Result.PENDING;
         }
         Leader cached = cache.get(groupId);
         if (cached != null && !peers.incarnations().loads().isDraining(cached.hostId, timers.nowNs())) {
             return Result.FOUND;
         }
+        return start(groupId);
+    }
+
+    Result start(long groupId) {
         Lookup lookup = new Lookup(timers.nowNs());
         lookups.put(groupId, lookup);
         return send(groupId, lookup);
@@ -106,6 +115,12 @@ final class LeaderLookup {
     /** Schedules a lookup after a host has refused a request. Asking at once would get the same answers. */
     void findLater(long groupId) {
         lookups.computeIfAbsent(groupId, unused -> new Lookup(timers.nowNs())).groupExists = true;
+    }
+
+    /** The requests that have joined the running lookup since all peers were last asked. */
+    Set<Request> joinedLate(long groupId) {
+        Lookup lookup = lookups.get(groupId);
+        return new LinkedHashSet<>(lookup == null ? List.of() : lookup.joined);
     }
 
     void end(long groupId) {
@@ -126,8 +141,8 @@ final class LeaderLookup {
 
     private Result send(long groupId, Lookup lookup) {
         lookup.sentNs = timers.nowNs();
-        if (lookup.groupExists || lookup.outdated || lookup.unanswered.isEmpty()) {
-            lookup.outdated = false;
+        if (lookup.groupExists || !lookup.joined.isEmpty() || lookup.unanswered.isEmpty()) {
+            lookup.joined.clear();
             lookup.unanswered.clear();
             Map<String, Transport.ConnectionInfo> connections =
                     peers.transport().connections();

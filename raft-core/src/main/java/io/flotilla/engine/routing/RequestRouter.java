@@ -363,7 +363,7 @@ public final class RequestRouter {
     private void lookUpLeader(RoutedRequest<?> request) {
         FlotillaException refusal = tryWaitForLookup(request);
         if (refusal == null) {
-            onLookup(request.groupId(), lookup.find(request.groupId()));
+            onLookup(request.groupId(), lookup.find(request));
         } else {
             userCode.fail(request, refusal);
         }
@@ -399,7 +399,22 @@ public final class RequestRouter {
                 }
                 endLookupIfUnused(groupId);
             }
-            case UNKNOWN_GROUP -> failLookup(groupId, new FlotillaException.UnknownGroup(groupId));
+            case UNKNOWN_GROUP -> onUnknownGroup(groupId);
+        }
+    }
+
+    /** Fails the requests of a lookup. Those that are newer than its answers get another lookup. */
+    private void onUnknownGroup(long groupId) {
+        var late = lookup.joinedLate(groupId);
+        for (Entry entry : endLookup(groupId)) {
+            if (late.contains(entry.request())) {
+                table.add(LOOKING_UP_LEADER, groupId, entry);
+            } else {
+                userCode.fail(entry.request(), new FlotillaException.UnknownGroup(groupId));
+            }
+        }
+        if (table.first(LOOKING_UP_LEADER, groupId) != null) {
+            onLookup(groupId, lookup.start(groupId));
         }
     }
 
@@ -412,10 +427,6 @@ public final class RequestRouter {
         if (table.first(LOOKING_UP_LEADER, groupId) == null) {
             lookup.end(groupId);
         }
-    }
-
-    private void failLookup(long groupId, FlotillaException cause) {
-        endLookup(groupId).forEach(entry -> userCode.fail(entry.request(), cause));
     }
 
     private void pollLookups() {
@@ -437,7 +448,8 @@ public final class RequestRouter {
     /** Called when a peer reports that the group was destroyed. */
     public void onDestroyed(long groupId) {
         lookup.evict(groupId);
-        failLookup(groupId, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
+        FlotillaException cause = new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
+        endLookup(groupId).forEach(entry -> userCode.fail(entry.request(), cause));
     }
 
     // ---- forwarding -------------------------------------------------------------------------------------------------
