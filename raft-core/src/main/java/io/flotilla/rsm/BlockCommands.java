@@ -154,8 +154,10 @@ final class BlockCommands implements CommandBatch, Command {
                     return false;
                 }
                 if (index >= low && (headerLength == 0 || (sessions != null && sessions.shouldRun(index)))) {
-                    if (timeMs >= 0) {
-                        timeMs = Math.max(timeMs, cursor.timestampMs());
+                    // The timestamp overrides the stored time, which differs between replicas that got their timed
+                    // state machine at different log indexes.
+                    if (timeMs >= 0 && cursor.timestampMs() >= 0) {
+                        timeMs = cursor.timestampMs();
                     }
                     return true;
                 }

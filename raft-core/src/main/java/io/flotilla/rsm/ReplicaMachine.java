@@ -339,7 +339,7 @@ public final class ReplicaMachine {
         } else if (commands.count() > 0) {
             machine.update(commands);
         }
-        timers.update(timed, commands.timeMs());
+        timers.update(timed, commands);
     }
 
     private @Nullable SessionFilter filterSessions(List<EntryBlock> blocks, long low, long high) {

@@ -25,9 +25,9 @@ public final class TimerState {
         return deadlineMs;
     }
 
-    /** @param appliedTimeMs the time of the batch's last command, in case the state machine has not stored it */
-    void update(TimedStateMachine machine, long appliedTimeMs) {
-        lastTimeMs = Math.max(lastTimeMs, appliedTimeMs);
+    /** Takes the time from the batch's last command, in case the state machine has not stored it. */
+    void update(TimedStateMachine machine, BlockCommands applied) {
+        lastTimeMs = applied.count() > 0 ? applied.timeMs() : Math.max(lastTimeMs, applied.timeMs());
         deadlineMs = Math.max(0, machine.nextDeadlineMs());
     }
 
