@@ -253,8 +253,8 @@ public final class Replica extends Scheduled {
     }
 
     private void stopLeadingIfDisabled() {
-        // A retired replica's state machine gets onLeaderStop when it is closed.
-        if (failure != null && !retired) {
+        // Also for a retired replica: a failure cancels its snapshot install, so its state machine stays open.
+        if (failure != null) {
             feed.stopLeading();
         }
     }
