@@ -147,7 +147,8 @@ final class PendingRequests {
     void add(Proposal proposal) {
         // Move the memory permit to this replica's limit, because the proposal's batch will release it there. The
         // permit may have come from an earlier replica.
-        if (!proposal.acquirePermit(handle.limit())) {
+        // A timer entry needs no permit: a group has one at a time, and a full limit would starve it.
+        if (proposal.kind() != EntryKind.TIMER && !proposal.acquirePermit(handle.limit())) {
             services.fail(proposal, handle.busyError());
             return;
         }

@@ -63,8 +63,9 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
      * in bytes.
      */
     public final long takePermit() {
+        long bytes = permit == null ? 0 : weight();
         permit = null;
-        return weight();
+        return bytes;
     }
 
     /** Ends this request with the outcome of {@code result}, on the thread that completes {@code result}. */
