@@ -157,6 +157,7 @@ final class PendingChange {
         sentForIndex = committed.index();
         sentNs = nowNs;
         if (leads) {
+            replica.recordTime(nowNs); // a new member counts time from when it applies the last timestamp
             raft.step(new LocalInput.Reconfigure(target, services.stores(raft, base), base.features()), nowNs);
         } else {
             long index = checksIndex ? committed.index() : MembershipEdit.ANY_INDEX;

@@ -196,6 +196,7 @@ public final class PeerRequestServer {
         if ((!change.isConditional() || change.expectedIndex() == replica.raft().membershipIndex())
                 && peers.olderHost(change.target().keySet()) == null
                 && MembershipTargets.problem(current, change.target(), stores) == null) {
+            groups.runGuarded(replica, Replica::recordTime);
             groups.input(replica, new LocalInput.Reconfigure(change.target(), stores));
         }
     }
