@@ -11,7 +11,8 @@ import io.flotilla.spi.Transport;
 /**
  * Detects that a replica was removed while it was offline. All members that it knows may have left too, so none would
  * notify it. When a replica has had no leader for a while, its host therefore queries all peers, and any peer that
- * knows of the removal reports it. Owned by the step worker.
+ * knows of the removal reports it. If the replica is still a member, the query wakes its leader, which the replica's
+ * pre-votes may not reach either. Owned by the step worker.
  */
 public final class RemovalProbe {
     private final Transport transport;
@@ -62,10 +63,14 @@ public final class RemovalProbe {
     /** Called when a peer asks whether its replica was removed. */
     public void onQuery(HostMessage.RemovalQuery orphan, String fromHost) {
         Replica replica = groups.find(orphan.groupId(), orphan.groupUid());
-        // Wake the replica only if the sender was removed. A parked replica that is woken would send queries of its
-        // own.
-        if (replica != null && replica.failure() == null && replica.raft().isRemoved(orphan.replicaId())) {
+        if (replica == null || replica.failure() != null) {
+            return;
+        }
+        // Wake no other replicas than these: a parked replica that is woken would send queries of its own.
+        if (replica.raft().isRemoved(orphan.replicaId())) {
             groups.runGuarded(replica, (r, now) -> r.onRemovalQuery(orphan.replicaId(), fromHost, now));
+            groups.touch(replica);
+        } else if (replica.raft().role() == RoleKind.LEADER && replica.memberOn(fromHost) == orphan.replicaId()) {
             groups.touch(replica);
         }
     }
