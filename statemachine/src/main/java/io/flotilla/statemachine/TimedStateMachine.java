@@ -8,6 +8,9 @@ package io.flotilla.statemachine;
  * It never goes back, and never runs faster than the leader's monotonic clock. It loses time when the leader changes or
  * the group is down, so a timer can be late but not early. It stands still until all members run release 0.4 or later.
  *
+ * <p>When this interface is added to a running group host by host, the replicas can hold different times until the first
+ * command after that deployment, whose time can be lower. Store each time as given, and set no deadline before then.
+ *
  * <p><b>State.</b> The engine stores neither the time nor the deadlines. Keep both in the replicated state, and include
  * them in snapshots.
  *
