@@ -97,6 +97,23 @@ class CongestionTest {
         assertThat(groups.writes() - before).as("20 round trips").isBetween(15L * slots, 21L * slots);
     }
 
+    /** Each client waits for its answer, so the queue cannot grow, and there is nothing to refuse. */
+    @Test
+    void briefDiskStallRefusesNoWriteOfAClosedLoop() {
+        ManyGroups groups = new ManyGroups(900, limits(PRODUCTION.pacedRounds(), 20));
+        NodeHost leader = leadAll(groups);
+        groups.stage.setDelays(15);
+        groups.ids().forEach(group -> groups.keepWriting(leader, group));
+        groups.stage.runFor(4_000);
+
+        ManyGroups.HOSTS.forEach(host -> groups.stage.hangStore(host, true));
+        groups.stage.runFor(1_500);
+        ManyGroups.HOSTS.forEach(host -> groups.stage.hangStore(host, false));
+        groups.stage.runFor(3_000);
+
+        assertThat(groups.failures).isEmpty();
+    }
+
     /** Ten turns of 200 ms serve all groups. One request per turn would take twenty times as long. */
     @Test
     void waitingRequestsOfAGroupShareItsTurnAndKeepTheirOrder() {

@@ -11,6 +11,7 @@ import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +25,9 @@ final class ManyGroups {
 
     final Stage stage;
     final int count;
+    /** The failures that have ended {@link #keepWriting}. */
+    final List<Throwable> failures = new ArrayList<>();
+
     private long writes;
 
     ManyGroups(int count, InternalLimits limits, String... olderHosts) {
@@ -64,7 +68,11 @@ final class ManyGroups {
 
     /** Keeps one write in flight until one fails. */
     void keepWriting(NodeHost host, long group) {
-        var unused = host.propose(group, Fleet.COMMAND, Fleet.TIMEOUT).thenRun(() -> {
+        var unused = host.propose(group, Fleet.COMMAND, Fleet.TIMEOUT).whenComplete((result, cause) -> {
+            if (cause != null) {
+                failures.add(cause);
+                return;
+            }
             writes++;
             keepWriting(host, group);
         });

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Once requests have waited for {@link #OVERLOAD_NS}, the worker queues only as many as it starts in a second, and
  * refuses the rest. The queue can still hold one request per replica, unless starting that many would take over
- * {@link #MAX_QUEUE_SECONDS}.
+ * {@link #MAX_QUEUE_SECONDS} at the highest rate of the last few seconds.
  */
 public final class Admission {
     /** The interval at which the rate and the limit are updated. */
@@ -26,6 +26,8 @@ public final class Admission {
     private static final int PERIODS_PER_SECOND = 4;
     private static final int MAX_QUEUE = 1 << 17;
     private static final int MAX_QUEUE_SECONDS = 3;
+    /** The factor by which {@link #peakRate} falls in each period. It halves in about five seconds. */
+    private static final double PEAK_DECAY = 0.965;
 
     private final Inbox inbox;
     private final Timers timers;
@@ -48,6 +50,8 @@ public final class Admission {
     private long takenBeforePeriod;
     /** Requests taken per period, as a moving average. */
     private long rate;
+    /** The recent maximum of {@link #rate}. It falls slowly, so that a brief stall does not count as overload. */
+    private double peakRate;
 
     public Admission(Inbox inbox, Timers timers, int maxInProgress) {
         this.inbox = inbox;
@@ -145,10 +149,12 @@ public final class Admission {
         }
         periodStartNs = timers.nowNs();
         rate = (rate + (taken - takenBeforePeriod) * PERIOD_NS / elapsedNs) / 2;
+        peakRate = Math.max((double) rate, peakRate * PEAK_DECAY);
         takenBeforePeriod = taken;
         if (waitNs() >= OVERLOAD_NS) {
             long perSecond = rate * PERIODS_PER_SECOND;
-            long wanted = Math.max(perSecond, Math.min(replicas, perSecond * MAX_QUEUE_SECONDS));
+            long affordable = (long) (peakRate * PERIODS_PER_SECOND * MAX_QUEUE_SECONDS);
+            long wanted = Math.max(perSecond, Math.min(replicas, affordable));
             limit = (int) Math.min(MAX_QUEUE, Math.max(maxInProgress, wanted));
         }
     }
