@@ -1,5 +1,7 @@
 package io.flotilla.engine.hibernation;
 
+import static io.flotilla.engine.hibernation.IdleReplicas.leaderHost;
+
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
@@ -13,48 +15,26 @@ import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.SleepPolicy;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
-import io.flotilla.model.Member;
 import io.flotilla.model.Message;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
-import io.flotilla.raft.Support;
 import io.flotilla.replica.Replica;
-import io.flotilla.replica.SleepState;
 import io.flotilla.replica.SleepState.Phase;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
-import java.util.ArrayList;
-import java.util.List;
-import org.agrona.collections.Long2ObjectHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the idle groups of a step worker to sleep, and wakes them. Owned by that worker. The safety argument is in
- * {@link io.flotilla.raft.Suspension}.
+ * Wakes the sleeping groups of a step worker for requests, messages and failed hosts; {@link IdleReplicas} puts them to
+ * sleep. Owned by that worker. The safety argument is in {@link io.flotilla.raft.Suspension}.
  *
- * <p>Replicas that support each other ({@link SupportAgreements}) fall asleep on their own, and any request or message
- * wakes them. If a member's host lacks the support feature, an idle leader adds a sleep offer to its heartbeats
- * instead. The member sleeps and accepts, and the leader sleeps last. Such a pair cannot stay half asleep: an awake
- * leader repeats its heartbeats, and any other awake replica repeats its pre-votes.
- *
- * <p>Convergence. A sleeping replica has no contact with its group, so both kinds of agreement end with a notice, as
+ * <p>Convergence. A sleeping replica has no contact with its group, so every agreement to sleep ends with a notice, as
  * described in {@link SupportAgreements}. A leader that sleeps without a member's agreement also sends that member a
  * notice. The notified replica then wakes, and stays awake until it agrees with a leader again.
  */
 public final class Hibernation implements SleepPolicy {
-    /** A group sleeps after this many election timeouts without a request. */
-    private static final int IDLE_TIMEOUTS = 3;
-    /** If more replicas than this are awake, a leader that has had no requests may sleep at once. */
-    private static final int EAGER_SLEEP_THRESHOLD = 1024;
-
-    /** A leader's pending sleep offer, repeated with each heartbeat, and the hosts that have yet to accept it. */
-    private record Offer(long id, long index, List<Long> partners, List<String> missing) {}
-
-    private final boolean enabled;
     private final ActiveReplicas groups;
     private final Timers timers;
-    private final Outbound outbound;
     private final PeerIncarnations peers;
     private final HostPulses pulses;
     private final SupportAgreements agreements;
@@ -62,8 +42,7 @@ public final class Hibernation implements SleepPolicy {
     private final ElectionPacer pacer;
     private final ElectionScheduler scheduler;
     private final LapseQueue lapses;
-    private final Long2ObjectHashMap<Offer> offers = new Long2ObjectHashMap<>();
-    private long nextOfferId;
+    private final IdleReplicas idle;
 
     /** @param seed a random number that distinguishes this worker from all others, and from its earlier runs */
     public Hibernation(
@@ -76,18 +55,17 @@ public final class Hibernation implements SleepPolicy {
             Outbound outbound,
             PeerIncarnations peers,
             LossDetector losses) {
-        this.enabled = config.hibernation();
         this.pacer = new ElectionPacer(config.maxElections(), limits.pacedRounds(), this::canReachQuorum);
         this.groups = groups;
         this.timers = timers;
-        this.outbound = outbound;
         this.peers = peers;
         this.pulses = new HostPulses(worker, seed, outbound);
-        this.agreements = new SupportAgreements(enabled && limits.support(), groups, timers, outbound, peers, pulses);
+        this.agreements = new SupportAgreements(
+                config.hibernation() && limits.support(), groups, timers, outbound, peers, pulses);
         this.losses = losses;
         this.scheduler = new ElectionScheduler(pacer, groups, timers, peers, pulses);
         this.lapses = new LapseQueue(groups, 2 * limits.manyAwake(), this::applyLapse);
-        this.nextOfferId = seed;
+        this.idle = new IdleReplicas(config.hibernation(), seed, scheduler, agreements, losses, outbound);
     }
 
     // ---- falling asleep ---------------------------------------------------------------------------------------------
@@ -95,7 +73,7 @@ public final class Hibernation implements SleepPolicy {
     @Override
     public void onHeartbeat(Replica leader) {
         agreements.onHeartbeat(leader);
-        trySleep(leader);
+        idle.trySleep(leader);
     }
 
     @Override
@@ -103,163 +81,13 @@ public final class Hibernation implements SleepPolicy {
         return agreements.isPossibleWithAll(leader) && !losses.isRoundLost(leader);
     }
 
-    /**
-     * Lets an idle replica sleep if it neither sends nor expects heartbeats. Returns the protocol time at which to
-     * call this method again.
-     */
+    /** See {@link IdleReplicas#maintain}. */
     public long maintain(Replica replica) {
-        Support support = replica.raft().support();
-        boolean leads = replica.raft().role() == RoleKind.LEADER;
-        if (leads ? replica.raft().heartbeats() != Support.Heartbeats.NONE : !support.reliesOnPulses()) {
-            return timers.protocolNowNs();
-        }
-        if (leads) {
-            trySleep(replica);
-        } else if (replica.raft().commitIndex() < replica.raft().lastIndex()
-                && timers.protocolNowNs() - support.leaderHeardNs() >= IDLE_TIMEOUTS * replica.electionTimeoutNs()) {
-            // The message with the commit index may have been lost.
-            agreements.askForHeartbeats(replica);
-        } else if (hasIdleTimePassed(replica)) {
-            groups.process();
-            if (isSettled(replica) && allHostsHibernate(replica)) {
-                groups.suspend(replica, Phase.ASLEEP);
-            }
-        }
-        return isSettled(replica)
-                ? replica.sleep().sinceNs + IDLE_TIMEOUTS * replica.electionTimeoutNs()
-                : timers.protocolNowNs();
+        return idle.maintain(replica);
     }
 
-    private static boolean isSettled(Replica replica) {
-        return replica.sleep().isAwake()
-                && replica.isIdle()
-                && replica.raft().suspension().isSettled();
-    }
-
-    private void trySleep(Replica leader) {
-        SleepState state = leader.sleep();
-        Offer offer = offers.remove(leader.key().groupId());
-        if (!enabled
-                || !(hasIdleTimePassed(leader)
-                        || (!state.used && (groups.awakeCount() > EAGER_SLEEP_THRESHOLD || pacer.hasBacklog())))) {
-            return;
-        }
-        List<Long> partners = partnersOf(leader);
-        // If the leader slept without the agreement of a merely slow member, that member would start an election.
-        if (partners == null || !allHostsHibernate(leader) || losses.hasSlowMember(leader, partners)) {
-            return;
-        }
-        List<String> hosts = new ArrayList<>(0);
-        for (long partner : partners) {
-            if (leader.raft().support().liveness(partner) != Support.Liveness.PULSES) {
-                hosts.add(leader.hostOf(partner));
-            }
-        }
-        if (hosts.stream().anyMatch(agreements::isPossibleWith)) {
-            return; // that member is about to accept support, so it needs no sleep offer
-        }
-        if (leader.raft().matchedByAll() < leader.raft().lastIndex()) {
-            groups.input(leader, new LocalInput.MatchDue()); // lets the members compact their logs first
-        }
-        if (offer == null || offer.index != leader.raft().lastIndex() || !offer.partners.equals(partners)) {
-            offer = new Offer(nextOfferId++, leader.raft().lastIndex(), partners, new ArrayList<>(hosts));
-        }
-        SupportAgreements.recordAgreement(leader, "");
-        offers.put(leader.key().groupId(), offer);
-        for (String host : hosts) {
-            send(leader, host, Sleep.Step.OFFER, offer.id);
-        }
-        sleepIfAccepted(leader, offer);
-    }
-
-    private boolean allHostsHibernate(Replica replica) {
-        for (Member member : replica.raft().membership().members().values()) {
-            if (peers.lacksFeature(member.hostId(), Handshake.HIBERNATION)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private boolean hasIdleTimePassed(Replica replica) {
-        return timers.protocolNowNs() - replica.sleep().sinceNs >= IDLE_TIMEOUTS * replica.electionTimeoutNs();
-    }
-
-    private boolean isIdle(Replica replica) {
-        return replica.isIdle() && (!replica.sleep().used || hasIdleTimePassed(replica));
-    }
-
-    private @Nullable List<Long> partnersOf(Replica leader) {
-        // In a group with a witness, the leader stays awake while a member is lost, so that its status reports that
-        // only one copy of the data is left.
-        boolean waits = !leader.raft().membership().witnesses().isEmpty();
-        return isIdle(leader)
-                ? leader.raft()
-                        .suspension()
-                        .partners(member -> !waits && pulses.isLost(leader.hostOf(member)), timers.protocolNowNs())
-                : null;
-    }
-
-    /** Handles a sleep offer, the acceptance of an offer, or a request to wake. */
     public void onSleep(Sleep message, String host) {
-        Replica replica = groups.find(message.groupId(), message.groupUid());
-        if (!enabled || replica == null || replica.failure() != null) {
-            return;
-        }
-        if (message.step() == Sleep.Step.WAKE) {
-            offers.remove(replica.key().groupId());
-            agreements.useHeartbeats(replica, host);
-            groups.touch(replica);
-            return;
-        }
-        // First process the heartbeat that came with this message.
-        groups.process();
-        RaftNode raft = replica.raft();
-        if (!pulses.isCurrent(host, message.epoch())
-                || !replica.sleep().isAwake()
-                || message.term() != raft.term()
-                || message.index() != raft.lastIndex()) {
-            return;
-        }
-        if (message.step() == Sleep.Step.ACCEPT) {
-            Offer offer = offers.get(message.groupId());
-            if (offer != null && offer.id == message.requestId() && offer.missing.remove(host)) {
-                sleepIfAccepted(replica, offer);
-            }
-        } else if (host.equals(leaderHost(replica))
-                && isIdle(replica)
-                && raft.suspension().isSettled()) {
-            SupportAgreements.recordAgreement(replica, host);
-            groups.suspend(replica, Phase.ASLEEP);
-            send(replica, host, Sleep.Step.ACCEPT, message.requestId());
-        }
-    }
-
-    private void sleepIfAccepted(Replica leader, Offer offer) {
-        if (!offer.missing.isEmpty()) {
-            return;
-        }
-        offers.remove(leader.key().groupId());
-        groups.process();
-        if (offer.partners.equals(partnersOf(leader))) {
-            // Notify the members that are not part of the sleep agreement: a member that seems to be down may be asleep
-            // with an older log.
-            agreements.notifyMembers(leader, offer.partners);
-            groups.suspend(leader, Phase.ASLEEP);
-        }
-    }
-
-    private void send(Replica replica, String host, Sleep.Step step, long offerId) {
-        outbound.send(
-                host,
-                new Sleep(
-                        offerId,
-                        replica.key().groupId(),
-                        replica.groupUid(),
-                        step,
-                        replica.raft().term(),
-                        replica.raft().lastIndex(),
-                        pulses.epochFor(host)));
+        idle.onSleep(message, host);
     }
 
     // ---- waking -----------------------------------------------------------------------------------------------------
@@ -345,7 +173,7 @@ public final class Hibernation implements SleepPolicy {
             groups.input(replica, new LocalInput.LeaderLost());
         } else if (preVote.lastTerm() < raft.term() || preVote.lastIndex() < raft.membershipIndex()) {
             // The sender's membership may lack the leader, in which case the sender cannot wake the leader itself.
-            send(replica, leaderHost(replica), Sleep.Step.WAKE, 0);
+            idle.wakeLeader(replica);
         }
     }
 
@@ -358,7 +186,7 @@ public final class Hibernation implements SleepPolicy {
                 groups.input(replica, new LocalInput.LeaderLost());
             } else if (unsure && !replica.raft().support().reliesOnPulses()) {
                 // If the leader has seen no gap in the pulses, it sends no heartbeats until it is asked.
-                send(replica, leaderHost(replica), Sleep.Step.WAKE, 0);
+                idle.wakeLeader(replica);
             }
         } else {
             wake(replica);
@@ -372,6 +200,11 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void wake(Replica replica) {
+        // Apply a queued lapse now. Otherwise the replica would refuse pre-votes although its leader's host is lost.
+        Lapse lapse = lapses.current();
+        if (lapse != null && agreements.reliesOn(replica, lapse)) {
+            agreements.stopRelyingOnPulses(replica, lapse.heardNs());
+        }
         groups.resume(replica);
         String leaderHost = leaderHost(replica);
         if (replica.raft().support().reliesOnPulses()) {
@@ -380,7 +213,7 @@ public final class Hibernation implements SleepPolicy {
             groups.input(replica, new LocalInput.LeaderLost());
         } else if (!leaderHost.isEmpty()) {
             // Wake the leader; otherwise this replica would time out although the leader is healthy.
-            send(replica, leaderHost, Sleep.Step.WAKE, 0);
+            idle.wakeLeader(replica);
             replica.sleep().awaitsLeader = true;
         }
     }
@@ -394,16 +227,9 @@ public final class Hibernation implements SleepPolicy {
         }
     }
 
-    /** The host of the leader; empty if none is known, or this replica leads. */
-    private static String leaderHost(Replica replica) {
-        return replica.raft().role() == RoleKind.LEADER
-                ? ""
-                : replica.hostOf(replica.raft().leaderId());
-    }
-
     @Override
     public void onGone(Replica replica) {
-        offers.remove(replica.key().groupId());
+        idle.cancelOffer(replica.key().groupId());
         agreements.withdraw(replica);
     }
 
@@ -433,7 +259,7 @@ public final class Hibernation implements SleepPolicy {
         }
         Replica replica = pulse.notice() ? groups.find(pulse.groupId()) : null;
         if (replica != null) {
-            offers.remove(pulse.groupId());
+            idle.cancelOffer(pulse.groupId());
             agreements.onNotice(replica, host);
             queueRecheck(replica, host);
         }
@@ -445,6 +271,11 @@ public final class Hibernation implements SleepPolicy {
 
     public void onEcho(HostRequest.Echo echo, String host) {
         losses.onEcho(echo, host);
+    }
+
+    @Override
+    public void onLeaderlessMember(Replica leader, String host) {
+        agreements.useHeartbeats(leader, host);
     }
 
     @Override
@@ -488,7 +319,7 @@ public final class Hibernation implements SleepPolicy {
     }
 
     private void queueRecheck(Lapse lapse) {
-        offers.clear();
+        idle.cancelAllOffers();
         lapses.add(lapse);
     }
 
@@ -511,41 +342,22 @@ public final class Hibernation implements SleepPolicy {
      */
     private void applyLapse(Replica replica, Lapse lapse) {
         if (groups.areManyAwake() && replica.sleep().isAwake()) {
-            sleepIfSettled(replica, lapse);
+            idle.sleepIfSettled(replica, lapse);
         }
         if (agreements.onLapse(replica, lapse)) {
             queueRecheck(replica, lapse.host());
         }
         // A follower that woke while its leader's host was already silent need not wait out a second timeout.
+        // Its election is urgent: it may have refused the pre-vote of a peer on which a request waits.
         if (replica.sleep().isAwake()
                 && replica.sleep().awaitsLeader
                 && replica.failure() == null
                 && !replica.raft().support().reliesOnPulses()
                 && pulses.isLost(lapse.host())
                 && lapse.host().equals(leaderHost(replica))
-                && tryAcquireElectionSlot(replica)) {
+                && (pacer.tryAcquireUrgentSlot(replica, timers.protocolNowNs()) || tryAcquireElectionSlot(replica))) {
             groups.input(replica, new LocalInput.LeaderLost());
             groups.input(replica, new LocalInput.ElectionDue());
-        }
-    }
-
-    /**
-     * Puts a replica to sleep before its idle time is over, so that it renews its support agreements only when the
-     * pacer gives it a slot. If thousands renewed at once, their heartbeats would time out in the queues, and the
-     * resulting elections would keep the queues long. A leader with a member on an older release stays awake, because
-     * that member needs heartbeats.
-     */
-    private void sleepIfSettled(Replica replica, Lapse lapse) {
-        groups.process();
-        RaftNode raft = replica.raft();
-        if (replica.isActive()
-                && agreements.reliesOn(replica, lapse)
-                && isSettled(replica)
-                && allHostsHibernate(replica)
-                && (raft.role() != RoleKind.LEADER
-                        || (agreements.isPossibleWithAll(replica)
-                                && raft.suspension().partners(member -> false, timers.protocolNowNs()) != null))) {
-            groups.suspend(replica, Phase.ASLEEP);
         }
     }
 
@@ -569,7 +381,7 @@ public final class Hibernation implements SleepPolicy {
             return false;
         }
         long nowNs = timers.protocolNowNs();
-        if ((replica.sleep().used && !hasIdleTimePassed(replica) && pacer.tryAcquireUrgentSlot(replica, nowNs))
+        if ((replica.sleep().used && !idle.hasIdleTimePassed(replica) && pacer.tryAcquireUrgentSlot(replica, nowNs))
                 || pacer.tryAcquireSlot(replica, nowNs)) {
             return true;
         }

@@ -39,6 +39,12 @@ final class LapseQueue {
         }
     }
 
+    /** The lapse that is being applied; null if there is none. */
+    @Nullable
+    Lapse current() {
+        return current;
+    }
+
     boolean hasWork() {
         return current != null;
     }
@@ -62,7 +68,7 @@ final class LapseQueue {
                     remaining = Collections.emptyIterator();
                     break;
                 }
-                remaining = groups.all().iterator();
+                remaining = groups.allAwakeFirst().iterator(); // requests wait only at awake replicas
             }
         }
         return count;

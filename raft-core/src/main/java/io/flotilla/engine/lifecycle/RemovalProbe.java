@@ -72,6 +72,7 @@ public final class RemovalProbe {
             groups.touch(replica);
         } else if (replica.raft().role() == RoleKind.LEADER && replica.memberOn(fromHost) == orphan.replicaId()) {
             groups.touch(replica);
+            groups.policy().onLeaderlessMember(replica, fromHost);
         }
     }
 }

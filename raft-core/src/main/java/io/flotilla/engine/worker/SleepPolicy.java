@@ -41,6 +41,9 @@ public interface SleepPolicy {
         return false;
     }
 
+    /** Called when the member on that host has reported that it knows no leader. The leader must wait for its response. */
+    default void onLeaderlessMember(Replica leader, String host) {}
+
     /** Called when a leader is about to send heartbeats. */
     default void onHeartbeat(Replica leader) {}
 
