@@ -64,7 +64,7 @@ public final class Hibernation implements SleepPolicy {
                 config.hibernation() && limits.support(), groups, timers, outbound, peers, pulses);
         this.losses = losses;
         this.scheduler = new ElectionScheduler(pacer, groups, timers, peers, pulses);
-        this.lapses = new LapseQueue(groups, 2 * limits.manyAwake(), this::applyLapse);
+        this.lapses = new LapseQueue(groups, timers, agreements, 2 * limits.manyAwake(), this::applyLapse);
         this.idle = new IdleReplicas(config.hibernation(), seed, scheduler, agreements, losses, outbound);
     }
 
@@ -201,8 +201,8 @@ public final class Hibernation implements SleepPolicy {
     @Override
     public void wake(Replica replica) {
         // Apply a queued lapse now. Otherwise the replica would refuse pre-votes although its leader's host is lost.
-        Lapse lapse = lapses.current();
-        if (lapse != null && agreements.reliesOn(replica, lapse)) {
+        Lapse lapse = lapses.find(replica);
+        if (lapse != null) {
             agreements.stopRelyingOnPulses(replica, lapse.heardNs());
         }
         groups.resume(replica);
@@ -251,7 +251,8 @@ public final class Hibernation implements SleepPolicy {
         boolean returned = !pulses.isAlive(host);
         Lapse lapse = pulses.onPulse(host, pulse, timers.protocolNowNs());
         if (lapse != null) {
-            queueRecheck(lapse);
+            idle.cancelAllOffers();
+            lapses.add(lapse);
         }
         if (returned) {
             scheduler.retrySooner(host);
@@ -313,14 +314,10 @@ public final class Hibernation implements SleepPolicy {
             pulses.sendPulses(timers.nowNs(), timers.heartbeatPeriodNs());
         }
         for (Lapse lapse : pulses.expire(timers.protocolNowNs() - timers.backlogNs())) {
-            queueRecheck(lapse);
+            idle.cancelAllOffers();
+            lapses.addTimeout(lapse);
         }
         losses.sendEchoes();
-    }
-
-    private void queueRecheck(Lapse lapse) {
-        idle.cancelAllOffers();
-        lapses.add(lapse);
     }
 
     /**
@@ -393,9 +390,9 @@ public final class Hibernation implements SleepPolicy {
         return replica.raft().suspension().hasQuorumWithout(member -> pulses.isLost(replica.hostOf(member)));
     }
 
-    /** Whether replicas are queued, so that {@link #wakeQueued} must be called soon. */
+    /** Whether replicas or lapses are queued, so that the worker must run again soon. */
     public boolean hasBacklog() {
-        return pacer.hasBacklog();
+        return pacer.hasBacklog() || lapses.hasWaiting();
     }
 
     public void wakeQueued() {

@@ -2,11 +2,13 @@ package io.flotilla.engine.hibernation;
 
 import io.flotilla.engine.hibernation.HostPulses.Lapse;
 import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Timers;
 import io.flotilla.replica.Replica;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +16,12 @@ import org.jspecify.annotations.Nullable;
  * delay this worker's own pulses, and so cause a lapse on the other hosts. Owned by the step worker.
  */
 final class LapseQueue {
+    /** For how many heartbeat intervals the awake replicas have the worker to themselves after a host is lost. */
+    private static final int HEAD_START_BEATS = 2;
+
     private final ActiveReplicas groups;
+    private final Timers timers;
+    private final SupportAgreements agreements;
     private final int replicasPerIteration;
     private final BiConsumer<Replica, Lapse> action;
     /** The lapses that wait to be applied: at most one for each worker of a peer. */
@@ -22,9 +29,19 @@ final class LapseQueue {
 
     private @Nullable Lapse current;
     private Iterator<Replica> remaining = Collections.emptyIterator();
+    /** No waiting lapse is started before this time. */
+    private long notBeforeNs;
 
-    LapseQueue(ActiveReplicas groups, int replicasPerIteration, BiConsumer<Replica, Lapse> action) {
+    LapseQueue(
+            ActiveReplicas groups,
+            Timers timers,
+            SupportAgreements agreements,
+            int replicasPerIteration,
+            BiConsumer<Replica, Lapse> action) {
         this.groups = groups;
+        this.timers = timers;
+        this.agreements = agreements;
+        this.notBeforeNs = timers.nowNs();
         this.replicasPerIteration = replicasPerIteration;
         this.action = action;
     }
@@ -39,10 +56,39 @@ final class LapseQueue {
         }
     }
 
-    /** The lapse that is being applied; null if there is none. */
+    /**
+     * Queues a lapse for pulses that have timed out. If few of many replicas are awake, applies it to those at once and to
+     * the rest a little later. Requests wait only at awake replicas, and the long pass would slow their elections.
+     */
+    void addTimeout(Lapse lapse) {
+        if (!groups.areManyAwake() && groups.suspendedCount() > replicasPerIteration) {
+            if (waiting.isEmpty()) {
+                notBeforeNs = timers.nowNs() + HEAD_START_BEATS * timers.heartbeatPeriodNs();
+            }
+            IntStream.range(0, groups.awakeCount())
+                    .mapToObj(groups::get)
+                    .toList()
+                    .forEach(replica -> action.accept(replica, lapse));
+        }
+        add(lapse);
+    }
+
+    /** Returns an unfinished lapse in the pulses on which the replica relies; null if there is none. */
     @Nullable
-    Lapse current() {
-        return current;
+    Lapse find(Replica replica) {
+        if (current != null && agreements.reliesOn(replica, current)) {
+            return current;
+        }
+        for (Lapse lapse : waiting) {
+            if (agreements.reliesOn(replica, lapse)) {
+                return lapse;
+            }
+        }
+        return null;
+    }
+
+    boolean hasWaiting() {
+        return !waiting.isEmpty();
     }
 
     boolean hasWork() {
@@ -63,12 +109,12 @@ final class LapseQueue {
                 }
                 count++;
             } else {
-                current = waiting.poll();
+                current = timers.nowNs() - notBeforeNs >= 0 ? waiting.poll() : null;
                 if (current == null) {
                     remaining = Collections.emptyIterator();
                     break;
                 }
-                remaining = groups.allAwakeFirst().iterator(); // requests wait only at awake replicas
+                remaining = groups.all().iterator();
             }
         }
         return count;

@@ -152,18 +152,6 @@ public final class ActiveReplicas {
         return new ArrayList<>(byGroup.values());
     }
 
-    /** As {@link #all}, with the awake replicas at the start. */
-    public List<Replica> allAwakeFirst() {
-        List<Replica> all = new ArrayList<>(byGroup.size());
-        all.addAll(replicas);
-        for (Replica replica : byGroup.values()) {
-            if (!replica.sleep().isAwake()) {
-                all.add(replica);
-            }
-        }
-        return all;
-    }
-
     /** The number of replicas that are asleep or waiting for their election. */
     public int suspendedCount() {
         return byGroup.size() - replicas.size();
