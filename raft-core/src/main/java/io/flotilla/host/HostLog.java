@@ -11,6 +11,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.agrona.collections.Long2LongHashMap;
 import org.agrona.collections.LongHashSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,9 @@ public final class HostLog implements HostListener {
 
     private static final long START_PER_REPLICA_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    /** A group that loses its first leader within this time, typically to a rival candidate, is still starting. */
+    private static final long STABLE_NS = TimeUnit.SECONDS.toNanos(5);
+
     private static final int NAMED = 5;
 
     private final String hostId;
@@ -52,8 +56,8 @@ public final class HostLog implements HostListener {
     private long lastNs;
     /** When a replica last started, or got its first leader. */
     private long startedNs;
-    /** The groups that have been served here. */
-    private final LongHashSet served = new LongHashSet();
+    /** By group: when it was first served here. */
+    private final Long2LongHashMap served = new Long2LongHashMap(Long.MIN_VALUE);
 
     public HostLog(String hostId, long nowNs) {
         this.hostId = hostId;
@@ -91,13 +95,14 @@ public final class HostLog implements HostListener {
     void onStatus(long group, ReplicaStatus status, long nowNs) {
         if (!status.isReady() && !status.isRemoved() && !status.hasFailed()) {
             if (!logged.contains(group)) {
-                boolean isNew = unserved.putIfAbsent(group, nowNs) == null && !served.contains(group);
+                boolean isNew = unserved.putIfAbsent(group, nowNs) == null && !served.containsKey(group);
                 startedNs = isNew ? nowNs : startedNs;
             }
             return;
         }
         unserved.remove(group);
-        if (status.isReady() && served.add(group)) {
+        if (status.isReady() && !served.containsKey(group)) {
+            served.put(group, nowNs);
             startedNs = nowNs;
         }
         if (logged.remove(group) && status.isReady()) {
@@ -144,7 +149,9 @@ public final class HostLog implements HostListener {
             }
             // With many groups, first elections are rate-limited. Waiting is not an outage as long as elections keep
             // finishing.
-            if (served.contains(oldest.getKey()) || paused || nowNs - oldest.getValue() >= startNs) {
+            boolean wasStable = served.containsKey(oldest.getKey())
+                    && oldest.getValue() - served.get((long) oldest.getKey()) >= STABLE_NS;
+            if (wasStable || paused || nowNs - oldest.getValue() >= startNs) {
                 waiting.add(oldest.getKey());
                 it.remove();
             }

@@ -71,6 +71,25 @@ class HostLogTest {
     }
 
     @Test
+    void onlyTheLossOfAStableLeaderIsAnOutageWhileFirstElectionsProgress() {
+        HostLog log = new HostLog("h1", 0);
+        ReplicaStatus leaderless = groups(0).values().iterator().next();
+        ReplicaStatus led = groups(2).values().stream().toList().get(1);
+        log.onStatus(1, led, 0);
+        log.onStatus(2, led, 0);
+        log.onStatus(1, leaderless, TimeUnit.SECONDS.toNanos(2));
+        log.onStatus(2, leaderless, TimeUnit.SECONDS.toNanos(6));
+        log.onStatus(3, led, TimeUnit.SECONDS.toNanos(9));
+
+        log.logChangesIfDue(TimeUnit.SECONDS.toNanos(10), groups(0));
+        log.logChangesIfDue(TimeUnit.SECONDS.toNanos(13), groups(0));
+
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .containsExactly("cannot serve group 2; without a leader", "cannot serve group 1; without a leader");
+    }
+
+    @Test
     void startOfManyGroupsMayPauseForLonger() {
         HostLog log = new HostLog("h1", 0);
         ReplicaStatus leaderless = groups(0).values().iterator().next();
