@@ -8,6 +8,7 @@ import io.flotilla.spi.LogDb;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Groups with their replicas, members, leaders and snapshots, from {@link NodeHost#groups}.
  *
  * <ul>
+ *   <li>Groups: {@link #create(long, Duration) create}, {@link #state}, {@link #list}
  *   <li>Local replicas: {@link #startReplica(GroupConfig, StateMachineFactory) startReplica}, {@link #startAll}, {@link
  *       #ready}, {@link #info}, {@link #stopReplica}, {@link #resume}, {@link #deleteReplica}
  *   <li>Members: {@link #membership}, {@link #addMember}, {@link #setMember}, {@link #removeMember}, {@link
@@ -36,6 +38,59 @@ import org.jspecify.annotations.Nullable;
  * {@code UnsupportedOperationException}.
  */
 public interface Groups {
+    /**
+     * Creates a group on hosts that placement chooses, and completes when the group has a leader. Needs the
+     * {@linkplain io.flotilla.placement.PlacementConfig#registry group registry}, and works while a minority of the hosts
+     * is down. Each host's {@link ReplicaResolver} supplies the state machine and the settings.
+     *
+     * <p>Idempotent: all callers of one id get the same group. A creation that is recorded in the registry finishes
+     * even if this call times out or this host fails.
+     *
+     * @param groupId any id except that of the metadata group
+     * @return fails with {@link FlotillaException.GroupDestroyed} if the id was destroyed, with {@link
+     *     FlotillaException.InvalidRequest} if the registry is off or the group is {@link GroupState#FAILED}, and with
+     *     {@link FlotillaException.DeadlineExceeded}, which names the obstacle, at the timeout
+     */
+    default CompletableFuture<@Nullable Void> create(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Creates a group with one voter on each of these hosts, and completes when the group has a leader. Use this without
+     * the group registry. All of the hosts must be up and have a {@link ReplicaResolver}. Idempotent.
+     *
+     * <p><b>All callers of one id must name the same hosts</b>, in any order, even after the members have changed.
+     * Without the registry, concurrent calls with different hosts can create two groups with the same id.
+     *
+     * @param hostIds 1 to 63 different hosts
+     * @return fails with {@link FlotillaException.InvalidRequest} if the group was created on other hosts or the registry
+     *     is on, with {@link FlotillaException.Unsupported} if a host runs an older release, and otherwise as {@link
+     *     #create(long, Duration)}
+     */
+    default CompletableFuture<@Nullable Void> create(long groupId, Collection<String> hostIds, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Reads the state of a group from the registry, linearizably. After {@link FlotillaException.UnknownGroup}, this tells
+     * an absent group from an unreachable one.
+     *
+     * @return fails with {@link FlotillaException.InvalidRequest} if the registry is off
+     */
+    default CompletableFuture<GroupState> state(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Lists the groups in the registry by id, except destroyed ones. A group that is created or destroyed during the call
+     * may or may not be listed.
+     *
+     * @return fails with {@link FlotillaException.InvalidRequest} if the registry is off
+     */
+    default CompletableFuture<SortedMap<Long, GroupState>> list(Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
     /** Returns the replicas that are recorded on this host, ordered by group id. */
     List<RecordedReplica> recorded();
 
@@ -72,6 +127,9 @@ public interface Groups {
      * Destroys a group permanently. Completes when the decision is committed; each replica then deletes its data. A
      * member that is down, stopped or quarantined deletes its data once it is active and reaches another former member.
      * The group id cannot be used again. Idempotent.
+     *
+     * <p>With the group registry, this also needs the metadata group. A group that is {@link GroupState#CREATING} or {@link
+     * GroupState#FAILED} needs no quorum of its own; its replicas stop once placement reaches their hosts.
      *
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
      */

@@ -82,6 +82,13 @@ public final class StepWorkers {
         });
     }
 
+    /** Makes this host and all connected hosts delete their running replicas of a destroyed group. */
+    public void announceDestroyed(long groupId, long groupUid) {
+        HostMessage.Destroyed message = new HostMessage.Destroyed(groupId, groupUid);
+        of(groupId).post(new WorkerEvent.Destroyed(message));
+        broadcast(message);
+    }
+
     int count() {
         return workers.size();
     }
@@ -103,6 +110,15 @@ public final class StepWorkers {
 
     /** Writes a record of a group, in order with the group's other writes. Completes on a thread for user code. */
     public CompletableFuture<@Nullable Void> saveRecord(long groupId, WriteBatch.RecordWrite write) {
+        return save(groupId, write);
+    }
+
+    /** Completes on a thread for user code when the group's earlier writes are durable. */
+    public CompletableFuture<@Nullable Void> awaitWrites(long groupId) {
+        return save(groupId, null);
+    }
+
+    private CompletableFuture<@Nullable Void> save(long groupId, WriteBatch.@Nullable RecordWrite write) {
         StepWorker owner = of(groupId);
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
         CompletableFuture<@Nullable Void> done = owner.relayToCaller(durable);

@@ -154,7 +154,7 @@ public final class GroupCalls {
                 .orElse(0);
     }
 
-    CompletableFuture<@Nullable Void> useFeature(long groupId, long feature, int leaseMs, Duration timeout) {
+    public CompletableFuture<@Nullable Void> useFeature(long groupId, long feature, int leaseMs, Duration timeout) {
         return callWithRetries(groupId, new GroupCall.UseFeature(feature, leaseMs), Effect.NONE_YET, timeout);
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.host;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
+import io.flotilla.GroupState;
 import io.flotilla.Groups;
 import io.flotilla.LeaderInfo;
 import io.flotilla.RecordedReplica;
@@ -25,6 +26,7 @@ import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +47,9 @@ public final class HostGroups implements Groups {
     private final GroupCalls calls;
     private final InactiveMembers inactiveMembers;
     private final ConsistencyChecks checks;
+    private final GroupCreator creator;
+    /** Returns null on a host without placement. */
+    private final Supplier<@Nullable GroupRegistry> registry;
 
     public HostGroups(
             Engine engine,
@@ -54,7 +59,11 @@ public final class HostGroups implements Groups {
             ReplicaLifecycle lifecycle,
             GroupCalls calls,
             InactiveMembers inactiveMembers,
-            ConsistencyChecks checks) {
+            ConsistencyChecks checks,
+            GroupCreator creator,
+            Supplier<@Nullable GroupRegistry> registry) {
+        this.creator = creator;
+        this.registry = registry;
         this.engine = engine;
         this.requests = requests;
         this.checks = checks;
@@ -63,6 +72,35 @@ public final class HostGroups implements Groups {
         this.lifecycle = lifecycle;
         this.calls = calls;
         this.inactiveMembers = inactiveMembers;
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> create(long groupId, Duration timeout) {
+        return catchIntoFuture(() -> requireRegistry().create(groupId, timeout));
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> create(long groupId, Collection<String> hostIds, Duration timeout) {
+        return catchIntoFuture(() -> creator.createOn(groupId, hostIds, timeout));
+    }
+
+    @Override
+    public CompletableFuture<GroupState> state(long groupId, Duration timeout) {
+        return catchIntoFuture(() -> requireRegistry().state(groupId, timeout));
+    }
+
+    @Override
+    public CompletableFuture<SortedMap<Long, GroupState>> list(Duration timeout) {
+        return catchIntoFuture(() -> requireRegistry().list(timeout));
+    }
+
+    private GroupRegistry requireRegistry() {
+        GroupRegistry found = registry.get();
+        if (found == null) {
+            throw new FlotillaException.InvalidRequest(
+                    "the group registry needs placement; set NodeHostConfig.Builder.placement(true)");
+        }
+        return found;
     }
 
     @Override
@@ -126,6 +164,14 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout) {
+        GroupRegistry found = registry.get();
+        return found == null
+                ? commitDestruction(groupId, timeout)
+                : catchIntoFuture(() -> found.destroy(groupId, timeout));
+    }
+
+    /** Destroys a group through its own log. */
+    public CompletableFuture<@Nullable Void> commitDestruction(long groupId, Duration timeout) {
         // The leader deletes itself when the destruction commits. That fails all its requests, including this one.
         return Futures.relay(
                 calls.useFeature(groupId, GroupFeatures.DESTROY, 0, timeout).exceptionally(cause -> {

@@ -28,6 +28,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
@@ -166,6 +167,26 @@ public final class ReplicaCatalog {
         return !record.initialMembership().voters().containsKey(record.replicaId());
     }
 
+    /** Whether the registry chose the group's initial members. Only then does the initial membership name their stores. */
+    static boolean isFromRegistry(GroupRecord record) {
+        return !hasJoined(record) && !record.initialMembership().isPlain();
+    }
+
+    /** The group uid of the replica or tombstone with that group id; 0 if there is neither. */
+    synchronized long uidOf(long groupId) {
+        Entry entry = entries.get(groupId);
+        RemovedRecord tombstone = removed.get(groupId);
+        return entry != null ? entry.group.groupUid() : tombstone != null ? tombstone.groupUid() : 0;
+    }
+
+    /** The group uids of all replicas and tombstones, by group id. */
+    public synchronized SortedMap<Long, Long> groupUids() {
+        SortedMap<Long, Long> uids = new TreeMap<>();
+        removed.forEach((groupId, tombstone) -> uids.put(groupId, tombstone.groupUid()));
+        entries.forEach((groupId, entry) -> uids.put(groupId, entry.group.groupUid()));
+        return uids;
+    }
+
     /** Returns an initial membership as entry 1 of term 1. */
     synchronized List<MembershipEntry> initialMembershipEntries(Membership membership) {
         if (lastInitial.isEmpty() || !lastInitial.get(0).membership().equals(membership)) {
@@ -249,9 +270,9 @@ public final class ReplicaCatalog {
                 .toList();
     }
 
-    /** Whether some replica was added to a running group. */
+    /** Whether some replica was added to a running group, or assigned to this store by the registry. */
     synchronized boolean anyJoined() {
-        return entries.values().stream().anyMatch(entry -> hasJoined(entry.group));
+        return entries.values().stream().anyMatch(entry -> hasJoined(entry.group) || isFromRegistry(entry.group));
     }
 
     synchronized void put(Entry entry) {

@@ -10,12 +10,15 @@ import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.host.ReplicaSlot.State;
+import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.placement.Placement;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StopSignal;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,6 +57,7 @@ public final class ReplicaLifecycle {
 
     final Long2ObjectHashMap<ReplicaSlot> slots = new Long2ObjectHashMap<>();
     private volatile boolean closed;
+    private volatile boolean registryEnabled;
 
     public ReplicaLifecycle(
             NodeHostConfig config,
@@ -81,6 +85,29 @@ public final class ReplicaLifecycle {
      * As {@link #start(GroupConfig, StateMachineFactory)}; a new group starts from {@code imported} if a file is given.
      */
     void start(GroupConfig group, StateMachineFactory factory, @Nullable Path imported) {
+        start(group, factory, imported, null);
+    }
+
+    /** Starts an initial member. {@code registered} is the initial membership from the registry, which names the stores. */
+    void startRegistered(GroupConfig group, StateMachineFactory factory, Membership registered) {
+        start(group, factory, null, registered);
+    }
+
+    /** From now on, refuses to bootstrap groups that the registry has not created. */
+    public void onRegistryEnabled() {
+        registryEnabled = true;
+    }
+
+    void requireBootstrapAllowed(long groupId) {
+        if (registryEnabled && groupId != Placement.METADATA_GROUP) {
+            throw new FlotillaException.InvalidRequest(
+                    "group " + groupId
+                            + " cannot be bootstrapped with chosen members, because the group registry is on; use Groups.create(groupId, timeout)");
+        }
+    }
+
+    private void start(
+            GroupConfig group, StateMachineFactory factory, @Nullable Path imported, @Nullable Membership registered) {
         long groupId = group.groupId();
         requireOpen();
         starter.validate(group);
@@ -108,11 +135,19 @@ public final class ReplicaLifecycle {
                 awaitInvitation(group, factory);
                 return;
             }
+            if (registered == null && group.founders() != null && catalog.get(groupId) == null) {
+                requireBootstrapAllowed(groupId);
+            }
             slots.put(groupId, slot);
             opened = slot.beginOpening();
         }
         try {
-            activate(slot, starter.prepare(group, factory, imported, () -> isCancelled(slot)));
+            StopSignal stop = () -> isCancelled(slot);
+            activate(
+                    slot,
+                    registered == null
+                            ? starter.prepare(group, factory, imported, stop)
+                            : starter.prepareRegistered(group, registered, factory, stop));
         } catch (RuntimeException | Error e) {
             synchronized (lock) {
                 if (slot.state() != State.STOPPING) {

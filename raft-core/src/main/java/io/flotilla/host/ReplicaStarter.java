@@ -115,6 +115,7 @@ public final class ReplicaStarter {
             prepared = imported == null
                     ? bootstrap(
                             group,
+                            group.foundingMembership(),
                             GroupUid.of(config.deployment(), group.groupId(), group.foundingMembership()),
                             factory,
                             stop)
@@ -127,10 +128,26 @@ public final class ReplicaStarter {
         }
         GroupRecord record = prepared.entry.group;
         engine.addresses().onMembership(record.initialMembership());
-        if (!ReplicaCatalog.hasJoined(record)) {
+        if (needsAcceptance(record)) {
             engine.onBootstrapped(otherHosts(record.initialMembership()));
         }
         return prepared;
+    }
+
+    /** Prepares an initial member of a group that the registry has assigned to this store. */
+    Prepared prepareRegistered(GroupConfig group, Membership members, StateMachineFactory factory, StopSignal stop) {
+        if (catalog.get(group.groupId()) != null) {
+            throw new FlotillaException.InvalidRequest(
+                    "group " + group.groupId() + " already has a replica on this host");
+        }
+        requireInitialMember(group);
+        engine.onJoined();
+        return bootstrap(group, members, GroupUid.of(config.deployment(), group.groupId(), members), factory, stop);
+    }
+
+    /** Whether the replica is an initial member whose store the other initial members must accept. */
+    private static boolean needsAcceptance(GroupRecord record) {
+        return !ReplicaCatalog.hasJoined(record) && !ReplicaCatalog.isFromRegistry(record);
     }
 
     private Prepared bootstrapFrom(Path file, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
@@ -163,8 +180,9 @@ public final class ReplicaStarter {
         return buildStart(entry, createHandle(group, entry.group, machine), state, first);
     }
 
-    private Prepared bootstrap(GroupConfig group, long groupUid, StateMachineFactory factory, StopSignal stop) {
-        List<MembershipEntry> initial = catalog.initialMembershipEntries(group.foundingMembership());
+    private Prepared bootstrap(
+            GroupConfig group, Membership membership, long groupUid, StateMachineFactory factory, StopSignal stop) {
+        List<MembershipEntry> initial = catalog.initialMembershipEntries(membership);
         Membership members = initial.get(0).membership();
         ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
                 group.groupId(), group.replicaId(), groupUid, factory.kind().code(), members));
@@ -323,7 +341,7 @@ public final class ReplicaStarter {
                     group.snapshotAfterEntries(),
                     group.snapshotAfterBytes());
             requireInitialMember(founding);
-            return bootstrap(founding, invitation.groupUid(), offered, stop);
+            return bootstrap(founding, founding.foundingMembership(), invitation.groupUid(), offered, stop);
         }
         StateMachineFactory factory = invitation.witness() ? WitnessMachine.FACTORY : offered;
         SortedMap<Long, Member> members = new TreeMap<>();
@@ -395,7 +413,7 @@ public final class ReplicaStarter {
         List<RecordWrite> records = new ArrayList<>();
         if (firstWrite != null) {
             records.add(new RecordWrite(RecordKeys.groupKey(groupId), RecordCodec.encode(entry.group)));
-            RecordWrite bound = ReplicaCatalog.hasJoined(entry.group)
+            RecordWrite bound = !needsAcceptance(entry.group)
                     ? null
                     : engine.incarnations()
                             .initialStores()
@@ -423,7 +441,7 @@ public final class ReplicaStarter {
             }
         }
         // After a membership change the initial members may be gone, so the replica no longer waits for them.
-        boolean waits = !ReplicaCatalog.hasJoined(entry.group)
+        boolean waits = needsAcceptance(entry.group)
                 && engine.incarnations().initialStores().storeOf(groupId, config.hostId()) == 0
                 && state.memberships().get(state.memberships().size() - 1).index() <= 1;
         List<String> waitFor = waits ? otherHosts(entry.group.initialMembership()) : List.of();

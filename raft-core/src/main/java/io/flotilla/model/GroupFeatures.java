@@ -20,6 +20,8 @@ public record GroupFeatures(long supported, int leaseMs, boolean destroyed) {
     public static final long DESTROY = 1L << 11;
     /** Feature bit: group time and timers. It is recorded only for groups that use them. */
     public static final long TIME = 1L << 14;
+    /** Feature bit: group creation and the group registry. It is recorded only for the metadata group. */
+    public static final long REGISTRY = 1L << 18;
     /** The longest lease. An election can be delayed by this long. */
     public static final int MAX_LEASE_MS = 60_000;
     /** The state of a group that has used no optional feature. */
@@ -34,7 +36,7 @@ public record GroupFeatures(long supported, int leaseMs, boolean destroyed) {
 
     /** Returns the feature bits of this release. */
     public static long known() {
-        return SESSIONS | LEASES | WITNESSES | DESTROY | TIME;
+        return SESSIONS | LEASES | WITNESSES | DESTROY | TIME | REGISTRY;
     }
 
     /** Returns whether every member is recorded to support all of {@code bits}. */

@@ -6,10 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a range of groups spread over a changing set of hosts; from {@link io.flotilla.NodeHost#placement}.
+ * Keeps groups spread over a changing set of hosts; from {@link io.flotilla.NodeHost#placement}.
  *
  * <p>A metadata group stores the {@link PlacementConfig}. Its leader polls all hosts, asks the {@link Planner} for
- * moves and starts a few at a time. The application creates the groups. Their reads and writes do not depend on the
+ * moves and starts a few at a time. Reads and writes of the application's groups do not depend on the
  * metadata group. Thread safe. Not meant to be implemented by applications.
  */
 public interface Placement {
@@ -38,7 +38,8 @@ public interface Placement {
      * omits are kept as leaving until they have no replicas.
      *
      * @return the stored configuration, with its new version. Fails with {@link io.flotilla.FlotillaException.ConfigChanged}
-     *     if the version is stale
+     *     if the version is stale, and with {@link io.flotilla.FlotillaException.Unsupported} if the group registry is on
+     *     and a host runs an older release
      */
     CompletableFuture<PlacementConfig> update(PlacementConfig next, Duration timeout);
 

@@ -23,6 +23,8 @@ import java.util.TreeMap;
  * @param hosts by host id
  * @param pins the exact hosts of some groups, by group id. A pin overrides {@code replicas}, zones and replacement
  * @param balancing limits on automatic moves
+ * @param registry whether the metadata group records all groups, which {@link io.flotilla.Groups#create(long, Duration)}
+ *     needs. Placement then manages every group, whatever {@code firstGroup} and {@code groups} say. Once stored, it stays on
  */
 public record PlacementConfig(
         long version,
@@ -31,7 +33,8 @@ public record PlacementConfig(
         int replicas,
         SortedMap<String, Host> hosts,
         SortedMap<Long, List<String>> pins,
-        Balancing balancing) {
+        Balancing balancing,
+        boolean registry) {
     private static final int MAX_GROUPS = 1_000_000;
 
     /**
@@ -97,11 +100,28 @@ public record PlacementConfig(
         for (Map.Entry<Long, List<String>> pin : pins.entrySet()) {
             long group = pin.getKey();
             require(
-                    group >= firstGroup && group < firstGroup + groups,
+                    registry ? group != Placement.METADATA_GROUP : group >= firstGroup && group < firstGroup + groups,
                     "pinned group " + group + " is not within " + firstGroup + ".." + (firstGroup + groups - 1));
             checked.put(group, checkPin(group, pin.getValue(), hosts));
         }
         pins = Collections.unmodifiableSortedMap(checked);
+    }
+
+    /** Creates a configuration without the group registry. */
+    public PlacementConfig(
+            long version,
+            long firstGroup,
+            int groups,
+            int replicas,
+            SortedMap<String, Host> hosts,
+            SortedMap<Long, List<String>> pins,
+            Balancing balancing) {
+        this(version, firstGroup, groups, replicas, hosts, pins, balancing, false);
+    }
+
+    /** Returns a first configuration with the group registry, without pins and with default limits. */
+    public static PlacementConfig ofRegistry(int replicas, Map<String, Host> hosts) {
+        return of(0, 1, replicas, hosts).withRegistry();
     }
 
     /** Returns a first configuration, without pins and with default limits. */
@@ -110,24 +130,30 @@ public record PlacementConfig(
                 0, firstGroup, groups, replicas, new TreeMap<>(hosts), new TreeMap<>(), Balancing.DEFAULT);
     }
 
-    /** Returns whether the group is in the managed range. */
+    /** Returns whether placement moves this group of the application. */
     public boolean manages(long groupId) {
-        return groupId >= firstGroup && groupId < firstGroup + groups;
+        return registry ? groupId != Placement.METADATA_GROUP : groupId >= firstGroup && groupId < firstGroup + groups;
+    }
+
+    /** Returns a copy with the group registry turned on. */
+    public PlacementConfig withRegistry() {
+        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, pins, balancing, true);
     }
 
     /** Returns a copy with the given {@code version}. */
     public PlacementConfig withVersion(long value) {
-        return new PlacementConfig(value, firstGroup, groups, replicas, hosts, pins, balancing);
+        return new PlacementConfig(value, firstGroup, groups, replicas, hosts, pins, balancing, registry);
     }
 
     /** Returns a copy with the given {@code replicas}. */
     public PlacementConfig withReplicas(int value) {
-        return new PlacementConfig(version, firstGroup, groups, value, hosts, pins, balancing);
+        return new PlacementConfig(version, firstGroup, groups, value, hosts, pins, balancing, registry);
     }
 
     /** Returns a copy with the given {@code hosts}. */
     public PlacementConfig withHosts(Map<String, Host> value) {
-        return new PlacementConfig(version, firstGroup, groups, replicas, new TreeMap<>(value), pins, balancing);
+        return new PlacementConfig(
+                version, firstGroup, groups, replicas, new TreeMap<>(value), pins, balancing, registry);
     }
 
     /** Returns a copy in which one host is added or replaced. */
@@ -139,12 +165,13 @@ public record PlacementConfig(
 
     /** Returns a copy with the given {@code pins}. */
     public PlacementConfig withPins(Map<Long, List<String>> value) {
-        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, new TreeMap<>(value), balancing);
+        return new PlacementConfig(
+                version, firstGroup, groups, replicas, hosts, new TreeMap<>(value), balancing, registry);
     }
 
     /** Returns a copy with the given {@code balancing}. */
     public PlacementConfig withBalancing(Balancing value) {
-        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, pins, value);
+        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, pins, value, registry);
     }
 
     private static void checkHosts(Map<String, Host> hosts, int replicas) {

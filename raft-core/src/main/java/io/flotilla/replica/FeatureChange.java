@@ -46,7 +46,8 @@ final class FeatureChange {
             return true;
         }
         raft.step(
-                new LocalInput.SetFeatures(new GroupFeatures(commonFeatures(membership, services), leaseMs, destroy)),
+                new LocalInput.SetFeatures(
+                        new GroupFeatures(commonFeatures(membership, services) | feature, leaseMs, destroy)),
                 nowNs);
         return false;
     }
@@ -71,7 +72,7 @@ final class FeatureChange {
         return membership.features().supported()
                 | invitedHosts(membership).stream()
                         .mapToLong(services::featuresOf)
-                        .reduce(GroupFeatures.known() & ~GroupFeatures.TIME, (a, b) -> a & b);
+                        .reduce(GroupFeatures.known() & ~GroupFeatures.TIME & ~GroupFeatures.REGISTRY, (a, b) -> a & b);
     }
 
     /**
@@ -92,6 +93,8 @@ final class FeatureChange {
             return "leases";
         } else if (feature == GroupFeatures.TIME) {
             return "group time";
+        } else if (feature == GroupFeatures.REGISTRY) {
+            return "the group registry";
         }
         return feature == GroupFeatures.WITNESSES ? "witnesses" : "destroying groups";
     }

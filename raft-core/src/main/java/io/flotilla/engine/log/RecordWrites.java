@@ -27,12 +27,17 @@ public final class RecordWrites {
             fail(save, Outcome.NOT_APPLIED, reason);
             return;
         }
-        writes.add(save.write());
         saving.add(save);
-        writes.whenDurable(() -> {
+        Runnable done = () -> {
             saving.remove(save);
             save.durable().complete(null);
-        });
+        };
+        if (save.write() == null) {
+            writes.whenAllDurable(done);
+        } else {
+            writes.add(save.write());
+            writes.whenDurable(done);
+        }
     }
 
     /** Called when the log store has failed. */

@@ -43,8 +43,8 @@ public sealed interface Control {
      */
     record Released(ReplicaHandle handle) implements Control {}
 
-    /** Writes a metadata record. {@code durable} is completed on the step worker. */
-    record Save(WriteBatch.RecordWrite write, CompletableFuture<@Nullable Void> durable) implements Control {}
+    /** Writes a metadata record, or only waits for earlier writes if it is null. {@code durable} is completed on the step worker. */
+    record Save(WriteBatch.@Nullable RecordWrite write, CompletableFuture<@Nullable Void> durable) implements Control {}
 
     /**
      * Starts to move leaderships to other hosts. {@code done} gets the groups still led here, because no other voter

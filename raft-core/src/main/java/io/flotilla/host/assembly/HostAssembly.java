@@ -13,9 +13,12 @@ import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.engine.runtime.SystemClock;
 import io.flotilla.engine.runtime.Uninterruptible;
+import io.flotilla.host.BootstrapService;
 import io.flotilla.host.ConsistencyChecks;
 import io.flotilla.host.GroupCallServer;
 import io.flotilla.host.GroupCalls;
+import io.flotilla.host.GroupCreator;
+import io.flotilla.host.GroupRegistry;
 import io.flotilla.host.HostCallRouter;
 import io.flotilla.host.HostEvents;
 import io.flotilla.host.HostGroups;
@@ -107,6 +110,9 @@ public final class HostAssembly {
             this.sessions = new HostSessions(requests, calls);
             this.hostCalls = new HostCallRouter(engine, requests);
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
+            hostCalls.register(
+                    BootstrapService.NAME, new BootstrapService(engine, catalog, lifecycle, resolver)::serve);
+            GroupCreator creator = new GroupCreator(engine, requests, lifecycle, calls, hostCalls);
             this.groups = new HostGroups(
                     engine,
                     requests,
@@ -115,12 +121,15 @@ public final class HostAssembly {
                     lifecycle,
                     calls,
                     inactiveMembers,
-                    new ConsistencyChecks(engine, requests, calls, hostCalls));
+                    new ConsistencyChecks(engine, requests, calls, hostCalls),
+                    creator,
+                    this::groupRegistry);
             this.reads = new HostReads(requests, calls, store);
             this.status = new HostStatus(
                     config.hostId(), engine, transport, lifecycle, joins, replicas, this::placementProblems);
             events.connect(engine, catalog, lifecycle, joins, new GroupCallServer(requests), hostCalls);
-            this.placement = config.placement() ? new HostPlacement(placementContext(), store.records()) : null;
+            this.placement =
+                    config.placement() ? new HostPlacement(placementContext(catalog, creator), store.records()) : null;
             store.releaseRecovered();
             startAgents(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
@@ -172,7 +181,7 @@ public final class HostAssembly {
         }
     }
 
-    private PlacementContext placementContext() {
+    private PlacementContext placementContext(ReplicaCatalog catalog, GroupCreator creator) {
         return new PlacementContext(
                 engine,
                 transport,
@@ -183,7 +192,13 @@ public final class HostAssembly {
                 hostCalls,
                 groups,
                 inactiveMembers,
+                catalog,
+                creator,
                 Objects.requireNonNullElse(config.leaderBalancing(), LeaderBalancing.DEFAULT));
+    }
+
+    private @Nullable GroupRegistry groupRegistry() {
+        return placement == null ? null : placement.registry();
     }
 
     private List<String> placementProblems() {

@@ -30,13 +30,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConfigCodec {
     private static final int FORMAT = 1;
+    /** The same layout, for a configuration with the group registry. */
+    private static final int REGISTRY_FORMAT = 2;
 
     private ConfigCodec() {}
 
     static byte[] encode(PlacementConfig config) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(FORMAT);
+            out.writeByte(config.registry() ? REGISTRY_FORMAT : FORMAT);
             out.writeLong(config.version());
             out.writeLong(config.firstGroup());
             out.writeInt(config.groups());
@@ -72,8 +74,9 @@ final class ConfigCodec {
             return null;
         }
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            if (in.readByte() != FORMAT) {
-                throw new IOException("its format is " + bytes[0] + ", not " + FORMAT + "; upgrade this host");
+            int format = in.readByte();
+            if (format != FORMAT && format != REGISTRY_FORMAT) {
+                throw new IOException("its format is " + format + ", not 1 or 2; upgrade this host");
             }
             long version = in.readLong();
             long firstGroup = in.readLong();
@@ -99,7 +102,8 @@ final class ConfigCodec {
                     hosts,
                     pins,
                     new PlacementConfig.Balancing(
-                            in.readInt(), in.readInt(), in.readInt(), Duration.ofMillis(in.readLong())));
+                            in.readInt(), in.readInt(), in.readInt(), Duration.ofMillis(in.readLong())),
+                    format == REGISTRY_FORMAT);
         } catch (IOException e) {
             throw new FlotillaException.InvalidRequest("the placement configuration cannot be read: " + e, e);
         }

@@ -1,10 +1,12 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.GroupState;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +16,8 @@ final class Departures {
     private final Set<String> droppable = new TreeSet<>();
     private final SortedMap<String, String> kept = new TreeMap<>();
 
-    Departures(PlacementConfig config, ClusterView view) {
+    /** @param registry as it was before {@code view} was taken, so that each of its active groups can be in the view */
+    Departures(PlacementConfig config, RegistryState registry, ClusterView view) {
         config.hosts().forEach((id, host) -> {
             if (host.leaving()) {
                 droppable.add(id);
@@ -23,7 +26,7 @@ final class Departures {
         if (droppable.isEmpty()) {
             return;
         }
-        Set<Long> led = new TreeSet<>();
+        SortedSet<Long> led = new TreeSet<>();
         boolean uncommitted = false;
         for (ClusterView.Group group : view.groups()) {
             group.replicas().forEach(replica -> droppable.remove(replica.hostId()));
@@ -35,8 +38,22 @@ final class Departures {
             boolean managed = config.manages(group.groupId()) || group.groupId() == Placement.METADATA_GROUP;
             uncommitted |= managed && !group.isMoving() && group.commitIndex() < group.membershipIndex();
         }
+        for (RegistryRecord record : registry.groups.values()) {
+            if (record.members() != null) {
+                record.members().voters().values().stream()
+                        .filter(droppable::contains)
+                        .forEach(id -> kept.put(id, "group " + record.groupId() + " is being created on it"));
+            }
+        }
+        long unknown = registry.open
+                ? registry.inState(GroupState.ACTIVE)
+                        .filter(record -> !led.contains(record.groupId()))
+                        .count()
+                : config.groups()
+                        - led.subSet(config.firstGroup(), config.firstGroup() + config.groups())
+                                .size();
         for (String id : droppable) {
-            String reason = reasonToKeep(config, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
+            String reason = reasonToKeep(unknown, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
             if (reason != null) {
                 kept.put(id, reason);
             }
@@ -50,11 +67,11 @@ final class Departures {
     /**
      * Returns why the host cannot be dropped yet, or null. It may hold unreported replicas, and only their leaders know
      * whether those are still members.
+     *
+     * @param unknown the number of managed groups that have no leader in the view
      */
-    private static @Nullable String reasonToKeep(PlacementConfig config, ClusterView.Host host, Set<Long> led) {
+    private static @Nullable String reasonToKeep(long unknown, ClusterView.Host host, Set<Long> led) {
         if (!host.up()) {
-            long unknown =
-                    config.groups() - led.stream().filter(config::manages).count();
             return unknown == 0
                     ? null
                     : "it is down, and may hold one of " + unknown

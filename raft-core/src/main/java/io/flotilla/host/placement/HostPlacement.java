@@ -3,8 +3,11 @@ package io.flotilla.host.placement;
 import io.flotilla.FlotillaException;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.host.Deadline;
 import io.flotilla.host.Futures;
+import io.flotilla.host.GroupRegistry;
 import io.flotilla.host.ReplicaStarter;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Placement;
@@ -38,6 +41,7 @@ public final class HostPlacement implements Placement {
 
     private final PlacementContext host;
     private final String self;
+    private final RegistryRequests registry;
     private volatile @Nullable PlacementConfig cached;
     /** Whether the driver's last poll carried a configuration version other than the cached one. */
     private volatile boolean outdated;
@@ -47,6 +51,7 @@ public final class HostPlacement implements Placement {
 
     public HostPlacement(PlacementContext host, Map<String, byte[]> records) {
         this.host = host;
+        this.registry = new RegistryRequests(host);
         this.self = host.engine().identity().hostId();
         this.cached = ConfigCodec.decode(records.get(RECORD_KEY));
         this.polledNs = host.engine().clock().nanoTime();
@@ -56,14 +61,29 @@ public final class HostPlacement implements Placement {
     public EngineAgent start() {
         PlacementConfig known = cached;
         if (known != null) {
-            publishAddresses(known);
+            applyToHost(known);
         }
         host.groups()
                 .startAll(group -> group == METADATA_GROUP ? MetadataMachine.FACTORY : null)
                 .forEach((group, failure) -> LOG.error("the metadata replica cannot be started", failure));
         host.hostCalls().register(Survey.SERVICE, request -> report(ByteBuffer.wrap(request)));
         host.hostCalls().register(Survey.DELETED_SERVICE, request -> reportDeleted(ByteBuffer.wrap(request)));
-        return new PlacementDriver(host, this);
+        Creations creations = new Creations(host, registry);
+        HostRegistration registration = new HostRegistration(host, this, registry);
+        host.hostCalls().register(Creations.SERVICE, creations::serve);
+        host.hostCalls().register(HostRegistration.SERVICE, registration::serve);
+        return new PlacementDriver(host, this, new RegistryReconciler(registration, creations));
+    }
+
+    public GroupRegistry registry() {
+        return new RegistryClient(host, this, registry);
+    }
+
+    /** Reads the whole registry from the local metadata replica; empty if the cached configuration has no registry. */
+    CompletableFuture<RegistryState> readRegistry(Duration timeout) {
+        return RegistryClient.hasRegistry(cached)
+                ? registry.copy(timeout)
+                : CompletableFuture.completedFuture(new RegistryState());
     }
 
     private CompletableFuture<byte[]> reportDeleted(ByteBuffer request) {
@@ -122,7 +142,7 @@ public final class HostPlacement implements Placement {
 
     @Override
     public CompletableFuture<PlacementConfig> update(PlacementConfig next, Duration timeout) {
-        long startNs = host.engine().clock().nanoTime();
+        Deadline deadline = new Deadline(host.requests(), timeout);
         return Futures.then(read(timeout), current -> {
             long version = current == null ? 0 : current.version();
             if (version != next.version()) {
@@ -132,9 +152,13 @@ public final class HostPlacement implements Placement {
             if (current != null) {
                 current.hosts().forEach((id, omitted) -> hosts.putIfAbsent(id, omitted.withLeaving(true)));
             }
-            return replace(
-                    next.withHosts(hosts),
-                    timeout.minusNanos(host.engine().clock().nanoTime() - startNs));
+            if (!next.registry() && !RegistryClient.hasRegistry(current)) {
+                return replace(next.withHosts(hosts), deadline.remaining());
+            }
+            host.creator().requireSupport(next.hosts().keySet());
+            return host.calls()
+                    .useFeature(METADATA_GROUP, GroupFeatures.REGISTRY, 0, deadline.remaining())
+                    .thenCompose(supported -> replace(next.withHosts(hosts).withRegistry(), deadline.remaining()));
         });
     }
 
@@ -212,7 +236,7 @@ public final class HostPlacement implements Placement {
     private synchronized void cacheConfig(PlacementConfig config, long versionBefore) {
         if ((config.version() > version() || versionBefore == version()) && !config.equals(cached)) {
             cached = config;
-            publishAddresses(config);
+            applyToHost(config);
             LOG.info(
                     "placement configuration {}: replicas {}, {} hosts",
                     config.version(),
@@ -224,7 +248,10 @@ public final class HostPlacement implements Placement {
         }
     }
 
-    private void publishAddresses(PlacementConfig config) {
+    private void applyToHost(PlacementConfig config) {
+        if (config.registry()) {
+            host.lifecycle().onRegistryEnabled();
+        }
         Map<String, String> addresses = new TreeMap<>();
         config.hosts().forEach((id, each) -> addresses.put(id, each.address()));
         host.engine().addresses().onPlacement(addresses);

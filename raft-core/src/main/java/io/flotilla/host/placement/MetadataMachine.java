@@ -2,6 +2,7 @@ package io.flotilla.host.placement;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaResolver;
+import io.flotilla.StateHash;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.statemachine.Command;
@@ -11,20 +12,44 @@ import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachine;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StopSignal;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of the metadata group: one encoded configuration. A command replaces the configuration if the
- * command carries the next version number. The result is the version before the command.
+ * The state machine of the metadata group: one encoded configuration, and the {@link RegistryState}. A command that
+ * holds a configuration is stored if it has the next version number, and its result is the previous version.
+ *
+ * <p>While the registry is empty, a snapshot is just the configuration. Otherwise it is the byte -1, the i32 length and bytes
+ * of the configuration, and the registry.
  */
 public final class MetadataMachine implements StateMachine {
     static final StateMachineFactory FACTORY = StateMachineFactory.inMemory((group, replica) -> new MetadataMachine());
 
+    /** The local query for a copy of the registry. */
+    static final Object COPY_REGISTRY = new Object();
+
+    private static final int PAGE_QUERY_BYTES = Long.BYTES + Integer.BYTES;
+    private static final byte WITH_REGISTRY = -1;
+
     private byte[] config = {};
+    private RegistryState registry = new RegistryState();
+
+    /** The query for a page of the registry. Its answer is null until the registry is open. */
+    static byte[] pageQuery(long firstGroup, int limit) {
+        return ByteBuffer.allocate(PAGE_QUERY_BYTES)
+                .putLong(firstGroup)
+                .putInt(limit)
+                .array();
+    }
 
     /** Adds the metadata group to the application's resolver. */
     public static ReplicaResolver resolver(@Nullable ReplicaResolver application) {
@@ -56,6 +81,13 @@ public final class MetadataMachine implements StateMachine {
     public Result update(Command command) {
         byte[] next = command.copyBytes();
         long before = ConfigCodec.version(config);
+        if (next.length > 0 && next[0] < 0) {
+            try {
+                return new Result(before, RegistryRecord.encode(registry.apply(ByteBuffer.wrap(next), before)));
+            } catch (RuntimeException e) {
+                return Result.of(before); // a malformed command must not stop the metadata group
+            }
+        }
         if (ConfigCodec.version(next) == before + 1) {
             config = next;
         }
@@ -63,17 +95,47 @@ public final class MetadataMachine implements StateMachine {
     }
 
     @Override
-    public Object lookup(Object query) {
+    public @Nullable Object lookup(Object query) throws IOException {
+        if (COPY_REGISTRY.equals(query)) {
+            return registry.copy();
+        }
+        if (query instanceof byte[] bytes && bytes.length == PAGE_QUERY_BYTES) {
+            ByteBuffer in = ByteBuffer.wrap(bytes);
+            return registry.open ? registry.page(in.getLong(), in.getInt()) : null;
+        }
+        if (StateHash.QUERY.equals(query) && !registry.isEmpty()) {
+            CRC32C checksum = new CRC32C();
+            write(new CheckedOutputStream(OutputStream.nullOutputStream(), checksum));
+            return ByteBuffer.allocate(Long.BYTES).putLong(checksum.getValue()).array();
+        }
         return config.clone();
     }
 
     @Override
     public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws IOException {
-        out.write(config);
+        write(out);
+    }
+
+    private void write(OutputStream out) throws IOException {
+        if (registry.isEmpty()) {
+            out.write(config);
+            return;
+        }
+        DataOutputStream data = new DataOutputStream(out);
+        data.writeByte(WITH_REGISTRY);
+        data.writeInt(config.length);
+        data.write(config);
+        registry.write(data);
     }
 
     @Override
     public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws IOException {
         config = in.readAllBytes();
+        registry = new RegistryState();
+        if (config.length > 0 && config[0] == WITH_REGISTRY) {
+            DataInputStream data = new DataInputStream(new ByteArrayInputStream(config, 1, config.length - 1));
+            config = data.readNBytes(data.readInt());
+            registry = RegistryState.read(data);
+        }
     }
 }

@@ -214,7 +214,8 @@ final class Obstacles {
     }
 
     /** Describes what keeps placement from finishing its work, for the host's health. */
-    List<String> describe(PlacementConfig config, ClusterView view, Set<Long> planned, long nowNs) {
+    List<String> describe(
+            PlacementConfig config, ClusterView view, Departures departures, Set<Long> planned, long nowNs) {
         List<String> lines = new ArrayList<>();
         for (String hostId : config.hosts().keySet()) {
             String reason = replicas.reason(hostId, nowNs);
@@ -222,7 +223,7 @@ final class Obstacles {
                 lines.add("placement gives host " + hostId + " no new replicas for now, because " + reason);
             }
         }
-        new Departures(config, view)
+        departures
                 .reasonsToKeep()
                 .forEach((hostId, reason) -> lines.add("placement keeps leaving host " + hostId + ": " + reason));
         for (ClusterView.Group group : view.groups()) {

@@ -3,9 +3,11 @@ package io.flotilla.host.placement;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.engine.Engine;
 import io.flotilla.host.GroupCalls;
+import io.flotilla.host.GroupCreator;
 import io.flotilla.host.HostCallRouter;
 import io.flotilla.host.HostGroups;
 import io.flotilla.host.InactiveMembers;
+import io.flotilla.host.ReplicaCatalog;
 import io.flotilla.host.ReplicaLifecycle;
 import io.flotilla.host.ReplicaRegistry;
 import io.flotilla.host.RequestIntake;
@@ -26,4 +28,6 @@ public record PlacementContext(
         HostCallRouter hostCalls,
         HostGroups groups,
         InactiveMembers inactiveMembers,
+        ReplicaCatalog catalog,
+        GroupCreator creator,
         LeaderBalancing leaderBalancing) {}

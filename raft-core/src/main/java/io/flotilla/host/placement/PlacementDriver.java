@@ -41,13 +41,17 @@ final class PlacementDriver implements EngineAgent {
     /** The pause between idle rounds grows by this much per group, because a round visits every replica. */
     private static final long IDLE_NS_PER_GROUP = 200_000L;
 
-    private record Round(ClusterView view, @Nullable PlacementConfig config) {}
+    private record Round(
+            RegistryState registry,
+            ClusterView view,
+            @Nullable PlacementConfig config) {}
 
     private record Transfer(String toHost, CompletableFuture<?> result) {}
 
     private final PlacementContext host;
     private final HostPlacement placement;
     private final LeaderBalancing leaders;
+    private final RegistryReconciler reconciler;
     private final Obstacles obstacles = new Obstacles();
     private final List<CompletableFuture<?>> inFlight = new ArrayList<>();
     /** The transfers in {@link #inFlight}, whose results are looked at in the next round. */
@@ -58,7 +62,8 @@ final class PlacementDriver implements EngineAgent {
     private long roundAtNs;
     private long plannedVersion;
 
-    PlacementDriver(PlacementContext host, HostPlacement placement) {
+    PlacementDriver(PlacementContext host, HostPlacement placement, RegistryReconciler reconciler) {
+        this.reconciler = reconciler;
         this.host = host;
         this.placement = placement;
         this.leaders = PreferredHosts.guard(host.leaderBalancing());
@@ -105,18 +110,23 @@ final class PlacementDriver implements EngineAgent {
                 || !metadata.status().isActive()
                 || metadata.leader().replicaId() != metadata.config().replicaId()) {
             obstacles.clear();
+            reconciler.onNotLeader();
             placement.publishProblems(List.of());
             if (placement.beginRefreshIfDue(nowNs)) {
                 inFlight.add(placement.read(TIMEOUT));
             }
         } else if (finished != null) {
             planAndStartMoves(finished.join(), nowNs);
-        } else if (nowNs - roundAtNs >= 0 || plannedVersion != placement.version()) {
+        } else if (reconciler.takeChanged() || nowNs - roundAtNs >= 0 || plannedVersion != placement.version()) {
             roundAtNs = nowNs + IDLE_NS;
             plannedVersion = placement.version();
+            long version = plannedVersion;
             round = placement
-                    .pollHosts(plannedVersion, TIMEOUT)
-                    .thenCompose(view -> placement.read(TIMEOUT).thenApply(config -> new Round(view, config)));
+                    .readRegistry(TIMEOUT)
+                    .thenCompose(registry -> placement
+                            .pollHosts(version, TIMEOUT)
+                            .thenCompose(view ->
+                                    placement.read(TIMEOUT).thenApply(config -> new Round(registry, view, config))));
             inFlight.add(round);
         }
     }
@@ -131,13 +141,18 @@ final class PlacementDriver implements EngineAgent {
         List<Move> moves = obstacles.sortMoves(Planner.plan(config, view, leaders), view, nowNs);
         Set<Long> planned = new TreeSet<>();
         moves.stream().filter(move -> move.reason() != Move.Reason.LEADER).forEach(move -> planned.add(move.groupId()));
-        placement.publishProblems(obstacles.describe(config, view, planned, nowNs));
+        Departures departures = new Departures(config, observed.registry, view);
+        List<String> problems = new ArrayList<>(obstacles.describe(config, view, departures, planned, nowNs));
+        if (config.registry()) {
+            problems.addAll(reconciler.reconcile(config, observed.registry, view));
+        }
+        placement.publishProblems(List.copyOf(problems));
         replaceBlockedLeaders(config, view);
         startMoves(moves, planned, config, view);
         // A view taken before a host was marked as leaving may lack a group that has since been created on that
         // host.
         if (config.version() == plannedVersion) {
-            dropEmptyHosts(config, view);
+            dropHosts(config, departures.droppableHosts());
         }
         roundAtNs = inFlight.isEmpty()
                 ? nowNs + IDLE_NS + IDLE_NS_PER_GROUP * view.groups().size()
@@ -212,8 +227,7 @@ final class PlacementDriver implements EngineAgent {
                 .changeOnLeader(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), TIMEOUT));
     }
 
-    private void dropEmptyHosts(PlacementConfig config, ClusterView view) {
-        Set<String> empty = new Departures(config, view).droppableHosts();
+    private void dropHosts(PlacementConfig config, Set<String> empty) {
         if (!empty.isEmpty()) {
             Map<String, PlacementConfig.Host> remaining = new TreeMap<>(config.hosts());
             remaining.keySet().removeAll(empty);

@@ -1,0 +1,19 @@
+package io.flotilla.host;
+
+import io.flotilla.GroupState;
+import java.time.Duration;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The calls of {@link io.flotilla.Groups} that use the metadata group. Placement implements them. */
+public interface GroupRegistry {
+    CompletableFuture<@Nullable Void> create(long groupId, Duration timeout);
+
+    CompletableFuture<GroupState> state(long groupId, Duration timeout);
+
+    CompletableFuture<SortedMap<Long, GroupState>> list(Duration timeout);
+
+    /** Destroys a group, and records that if the registry is on. */
+    CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout);
+}

@@ -1,0 +1,146 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.GroupState;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.host.BootstrapService.Status;
+import io.flotilla.host.Deadline;
+import io.flotilla.host.Futures;
+import io.flotilla.host.GroupCreator;
+import io.flotilla.model.Membership;
+import io.flotilla.spi.Transport;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out creations on the host of the metadata leader: records the initial members, starts them, and marks the group
+ * as active. Every step is idempotent, so a deposed leader and its successor may work on the same group. Thread safe.
+ */
+final class Creations {
+    /** The service that makes one attempt to create a group. The request is a group id, and the answer its record. */
+    static final String SERVICE = "flotilla.registry.create";
+
+    private static final int MAX_RUNNING = 512;
+    private static final int MAX_WAITING = 65_536;
+    private static final Duration ATTEMPT_TIMEOUT = Deadline.STEP.multipliedBy(6);
+
+    private final PlacementContext host;
+    private final RegistryRequests registry;
+    /** The waiting and running attempts, by group id. */
+    private final Map<Long, CompletableFuture<RegistryRecord>> attempts = new TreeMap<>();
+
+    private final ArrayDeque<Long> waiting = new ArrayDeque<>();
+    /** Whether a thread is starting attempts. This prevents deep recursion if many attempts fail at once. */
+    private boolean starting;
+
+    private volatile @Nullable HostChooser chooser;
+
+    Creations(PlacementContext host, RegistryRequests registry) {
+        this.host = host;
+        this.registry = registry;
+    }
+
+    /** Sets the chooser from the latest poll of the hosts; null if this host does not lead the metadata group. */
+    void setChooser(@Nullable HostChooser latest) {
+        chooser = latest;
+    }
+
+    CompletableFuture<byte[]> serve(byte[] request) {
+        long groupId = ByteBuffer.wrap(request).getLong();
+        GroupCreator.requireApplicationGroup(groupId);
+        return attempt(groupId).thenApply(record -> RegistryRecord.encode(List.of(record)));
+    }
+
+    /** Queues an attempt to create the group, or returns the attempt in progress. */
+    CompletableFuture<RegistryRecord> attempt(long groupId) {
+        CompletableFuture<RegistryRecord> result;
+        synchronized (this) {
+            if (waiting.size() >= MAX_WAITING) {
+                return CompletableFuture.failedFuture(Deadline.notYet(MAX_WAITING + " other creations are waiting"));
+            }
+            result = attempts.computeIfAbsent(groupId, id -> {
+                waiting.add(id);
+                return new CompletableFuture<>();
+            });
+        }
+        startWaiting();
+        return result;
+    }
+
+    private void startWaiting() {
+        synchronized (this) {
+            if (starting) {
+                return;
+            }
+            starting = true;
+        }
+        for (Long next = takeNext(); next != null; next = takeNext()) {
+            long groupId = next;
+            CompletableFuture<RegistryRecord> running = run(groupId);
+            var unused = running.whenComplete((record, cause) -> {
+                var unusedResult = Futures.relay(running, remove(groupId));
+                startWaiting();
+            });
+        }
+    }
+
+    private synchronized @Nullable Long takeNext() {
+        starting = !waiting.isEmpty() && attempts.size() - waiting.size() < MAX_RUNNING;
+        return starting ? waiting.remove() : null;
+    }
+
+    private synchronized CompletableFuture<RegistryRecord> remove(long groupId) {
+        return Objects.requireNonNull(attempts.remove(groupId));
+    }
+
+    private CompletableFuture<RegistryRecord> run(long groupId) {
+        Deadline deadline = new Deadline(host.requests(), ATTEMPT_TIMEOUT);
+        return registry.get(groupId, deadline.step())
+                .thenCompose(record -> record.state() == GroupState.ABSENT
+                        ? register(groupId, deadline)
+                        : CompletableFuture.completedFuture(record))
+                .thenCompose(record -> startMembers(record, deadline));
+    }
+
+    private CompletableFuture<RegistryRecord> register(long groupId, Deadline deadline) {
+        HostChooser latest = chooser;
+        if (latest == null) {
+            throw Deadline.notYet("the leader of the metadata group has not polled the hosts yet");
+        }
+        PeerIncarnations peers = host.engine().incarnations();
+        Map<String, Transport.ConnectionInfo> connections = host.transport().connections();
+        Membership members = latest.choose(groupId, (hostId, store) -> {
+            Transport.ConnectionInfo connection = connections.get(hostId);
+            return store.equals(peers.stores().of(hostId))
+                    && (peers.isOwn(hostId) || (connection != null && connection.connected()));
+        });
+        RegistryRecord record =
+                new RegistryRecord(groupId, host.creator().uidOf(groupId, members), GroupState.CREATING, members);
+        return registry.change(RegistryState.CREATE, latest.configVersion(), record, deadline.step());
+    }
+
+    private CompletableFuture<RegistryRecord> startMembers(RegistryRecord record, Deadline deadline) {
+        Membership members = record.members();
+        if (members == null) {
+            return CompletableFuture.completedFuture(record);
+        }
+        return host.creator().start(record.groupId(), members, deadline).thenCompose(answers -> {
+            if (answers.count(Status.DESTROYED) > 0) {
+                return registry.advance(record, GroupState.DESTROYED, deadline.step());
+            }
+            if (2 * (answers.count(Status.LOST) + answers.count(Status.CONFLICT))
+                    >= members.voters().size()) {
+                return registry.advance(record, GroupState.FAILED, deadline.step());
+            }
+            return host.creator()
+                    .awaitLeader(record.groupId(), answers, deadline)
+                    .thenCompose(elected -> registry.advance(record, GroupState.ACTIVE, deadline.step()));
+        });
+    }
+}

@@ -1,0 +1,68 @@
+package io.flotilla.host.placement;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.GroupState;
+import io.flotilla.ProposalResult;
+import io.flotilla.host.Deadline;
+import io.flotilla.placement.Placement;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Records in the registry the groups that a host has or had, and the host's store incarnation. Thread safe. */
+record HostRegistration(PlacementContext host, HostPlacement placement, RegistryRequests registry) {
+    /**
+     * The service that lists a host's groups. The request is the first group id. The answer is the host's store incarnation
+     * and a page of records.
+     */
+    static final String SERVICE = "flotilla.registry.existing";
+
+    /** Answers only when this host can no longer bootstrap a group by itself, even after a restart. */
+    CompletableFuture<byte[]> serve(byte[] request) {
+        long firstGroup = ByteBuffer.wrap(request).getLong();
+        return placement
+                .read(Deadline.STEP)
+                .thenCompose(config -> {
+                    if (!RegistryClient.hasRegistry(config)) {
+                        throw Deadline.notYet("the group registry is off");
+                    }
+                    return host.engine().workers().awaitWrites(Placement.METADATA_GROUP);
+                })
+                .thenCompose(durable -> host.lifecycle().startsEnded())
+                .thenApplyAsync(ended -> page(firstGroup), host.engine()::runOnPool);
+    }
+
+    private byte[] page(long firstGroup) {
+        byte[] records = RegistryRecord.encode(
+                host.catalog().groupUids().subMap(firstGroup, Placement.METADATA_GROUP).entrySet().stream()
+                        .limit(RegistryRecord.PAGE)
+                        .map(group -> new RegistryRecord(
+                                group.getKey(),
+                                group.getValue(),
+                                host.engine().destroyedGroups().contains(group.getKey())
+                                        ? GroupState.DESTROYED
+                                        : GroupState.ACTIVE,
+                                null))
+                        .toList());
+        return ByteBuffer.allocate(Long.BYTES + records.length)
+                .putLong(host.engine().identity().storeIncarnation())
+                .put(records)
+                .array();
+    }
+
+    /** Fetches and records the groups of a host from that group id on, and then registers the host. */
+    CompletableFuture<ProposalResult> register(String hostId, long firstGroup) {
+        byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(firstGroup).array();
+        return host.hostCalls().call(hostId, SERVICE, request, Deadline.STEP).thenCompose(answer -> {
+            ByteBuffer in = ByteBuffer.wrap(answer);
+            long store = in.getLong();
+            List<RegistryRecord> page = RegistryRecord.decode(in);
+            return registry.propose(RegistryState.ADD_EXISTING, 0, RegistryRecord.encode(page), Deadline.STEP)
+                    .thenCompose(added -> page.size() < RegistryRecord.PAGE
+                            ? registry.propose(
+                                    RegistryState.REGISTER_HOST, store, hostId.getBytes(UTF_8), Deadline.STEP)
+                            : register(hostId, page.get(page.size() - 1).groupId() + 1));
+        });
+    }
+}

@@ -1,0 +1,168 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
+import io.flotilla.Outcome;
+import io.flotilla.host.Deadline;
+import io.flotilla.host.Futures;
+import io.flotilla.host.GroupCreator;
+import io.flotilla.host.GroupRegistry;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The caller's side of the group registry. Thread safe. */
+record RegistryClient(PlacementContext host, Placement placement, RegistryRequests registry) implements GroupRegistry {
+    @Override
+    public CompletableFuture<@Nullable Void> create(long groupId, Duration timeout) {
+        GroupCreator.requireApplicationGroup(groupId);
+        Deadline deadline = new Deadline(host.requests(), timeout);
+        return retry(
+                deadline,
+                "creating group " + groupId,
+                Outcome.UNKNOWN,
+                () -> registry.get(groupId, deadline.step())
+                        .thenCompose(record -> switch (record.state()) {
+                            case ABSENT, CREATING -> askMetadataLeader(groupId, deadline);
+                            case ACTIVE ->
+                                host.calls()
+                                        .findLeader(groupId, deadline.step())
+                                        .thenApply(leader -> record);
+                            case FAILED, DESTROYED -> CompletableFuture.completedFuture(record);
+                        })
+                        .thenAccept(RegistryClient::requireActive));
+    }
+
+    private CompletableFuture<RegistryRecord> askMetadataLeader(long groupId, Deadline deadline) {
+        byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(groupId).array();
+        return host.calls()
+                .findLeader(Placement.METADATA_GROUP, deadline.step())
+                .thenCompose(leader -> host.hostCalls()
+                        .call(
+                                leader.hostId(),
+                                Creations.SERVICE,
+                                request,
+                                deadline.atMost(Deadline.STEP.multipliedBy(3))))
+                .handle((answer, cause) -> {
+                    if (cause != null) {
+                        throw Deadline.notYet(String.valueOf(
+                                Futures.toFlotillaException(cause).getMessage()));
+                    }
+                    return RegistryRecord.decode(ByteBuffer.wrap(answer)).get(0);
+                });
+    }
+
+    private static void requireActive(RegistryRecord record) {
+        switch (record.state()) {
+            case ACTIVE -> {}
+            case ABSENT, CREATING -> throw Deadline.notYet("the placement configuration is changing");
+            case FAILED -> throw new FlotillaException.InvalidRequest(describeFailure(record));
+            case DESTROYED -> throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, record.groupId());
+        }
+    }
+
+    static String describeFailure(RegistryRecord record) {
+        return "placement cannot create group " + record.groupId()
+                + ": a quorum of its initial members is lost; destroy the group, and use another id";
+    }
+
+    @Override
+    public CompletableFuture<GroupState> state(long groupId, Duration timeout) {
+        GroupCreator.requireApplicationGroup(groupId);
+        Deadline deadline = new Deadline(host.requests(), timeout);
+        return retry(
+                deadline,
+                "reading the state of group " + groupId,
+                Outcome.NOT_APPLIED,
+                () -> registry.get(groupId, deadline.step()).thenApply(RegistryRecord::state));
+    }
+
+    @Override
+    public CompletableFuture<SortedMap<Long, GroupState>> list(Duration timeout) {
+        Deadline deadline = new Deadline(host.requests(), timeout);
+        return retry(
+                deadline,
+                "listing the groups",
+                Outcome.NOT_APPLIED,
+                () -> listFrom(Long.MIN_VALUE, new TreeMap<>(), deadline));
+    }
+
+    private CompletableFuture<SortedMap<Long, GroupState>> listFrom(
+            long firstGroup, SortedMap<Long, GroupState> found, Deadline deadline) {
+        return registry.page(firstGroup, RegistryRecord.PAGE, deadline.step()).thenCompose(page -> {
+            page.stream()
+                    .filter(record -> record.state() != GroupState.DESTROYED)
+                    .forEach(record -> found.put(record.groupId(), record.state()));
+            return page.size() < RegistryRecord.PAGE
+                    ? CompletableFuture.completedFuture(found)
+                    : listFrom(page.get(page.size() - 1).groupId() + 1, found, deadline);
+        });
+    }
+
+    /** If this host fails before it has recorded the destruction, {@link RegistryReconciler} finds the tombstones. */
+    @Override
+    public CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout) {
+        if (!hasRegistry(placement.cached())) {
+            return host.groups().commitDestruction(groupId, timeout);
+        }
+        GroupCreator.requireApplicationGroup(groupId);
+        Deadline deadline = new Deadline(host.requests(), timeout);
+        CompletableFuture<RegistryRecord> result = retry(
+                deadline,
+                "destroying group " + groupId,
+                Outcome.UNKNOWN,
+                () -> registry.get(groupId, deadline.step()).thenCompose(record -> destroy(record, deadline)));
+        return Futures.map(result, record -> {
+            if (record.state() == GroupState.ABSENT) {
+                throw new FlotillaException.UnknownGroup(groupId);
+            }
+            host.engine().workers().announceDestroyed(groupId, record.groupUid());
+            return null;
+        });
+    }
+
+    private CompletableFuture<RegistryRecord> destroy(RegistryRecord record, Deadline deadline) {
+        return switch (record.state()) {
+            case ABSENT, DESTROYED -> CompletableFuture.completedFuture(record);
+            case CREATING, FAILED ->
+                registry.change(RegistryState.ABORT, 0, record.withState(GroupState.DESTROYED), deadline.step())
+                        .thenCompose(current -> destroy(current, deadline));
+            case ACTIVE ->
+                host.groups()
+                        .commitDestruction(record.groupId(), deadline.remaining())
+                        .thenCompose(done -> registry.advance(record, GroupState.DESTROYED, deadline.step()));
+        };
+    }
+
+    /** Retries a call. Fails if the registry is off; the cached configuration alone is too old to show that. */
+    private <T extends @Nullable Object> CompletableFuture<T> retry(
+            Deadline deadline, String action, Outcome outcome, Supplier<CompletableFuture<T>> call) {
+        return deadline.retry(
+                action,
+                outcome,
+                () -> hasRegistry(placement.cached())
+                        ? call.get()
+                        : placement.read(deadline.step()).thenCompose(config -> {
+                            if (config == null) {
+                                throw Deadline.notYet(
+                                        "placement has no configuration; store PlacementConfig.ofRegistry");
+                            }
+                            if (!config.registry()) {
+                                throw new FlotillaException.InvalidRequest(
+                                        action
+                                                + " needs the group registry; store a configuration from PlacementConfig.withRegistry");
+                            }
+                            return call.get();
+                        }));
+    }
+
+    static boolean hasRegistry(@Nullable PlacementConfig config) {
+        return config != null && config.registry();
+    }
+}

@@ -1,0 +1,63 @@
+package io.flotilla.host.placement;
+
+import io.flotilla.GroupState;
+import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
+import io.flotilla.host.Deadline;
+import io.flotilla.placement.Placement;
+import io.flotilla.request.ReadRequest;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/** Single proposals and reads for the {@link RegistryState} in the metadata group. Thread safe. */
+record RegistryRequests(PlacementContext host) {
+    CompletableFuture<ProposalResult> propose(byte operation, long argument, byte[] body, Duration timeout) {
+        byte[] command = RegistryState.command(operation, argument, body);
+        return host.requests()
+                .propose(Placement.METADATA_GROUP, command.length, command, null, 0, timeout, Routing.FORWARD);
+    }
+
+    /** Proposes a change of one record, and returns the record that the registry then has. */
+    CompletableFuture<RegistryRecord> change(byte operation, long argument, RegistryRecord next, Duration timeout) {
+        return propose(operation, argument, RegistryRecord.encode(List.of(next)), timeout)
+                .thenApply(result -> RegistryRecord.decode(ByteBuffer.wrap(Objects.requireNonNull(result.data())))
+                        .get(0));
+    }
+
+    CompletableFuture<RegistryRecord> advance(RegistryRecord record, GroupState state, Duration timeout) {
+        return change(RegistryState.ADVANCE, 0, record.withState(state), timeout);
+    }
+
+    CompletableFuture<RegistryRecord> get(long groupId, Duration timeout) {
+        return page(groupId, 1, timeout)
+                .thenApply(page -> page.isEmpty() || page.get(0).groupId() != groupId
+                        ? RegistryRecord.absent(groupId)
+                        : page.get(0));
+    }
+
+    CompletableFuture<List<RegistryRecord>> page(long firstGroup, int limit, Duration timeout) {
+        return host.calls()
+                .query(Placement.METADATA_GROUP, MetadataMachine.pageQuery(firstGroup, limit), false, timeout)
+                .thenApply(answer -> {
+                    if (answer == null) {
+                        throw Deadline.notYet(
+                                "the registry has not recorded the existing groups yet; every configured host must be up once");
+                    }
+                    return RegistryRecord.decode(ByteBuffer.wrap(answer));
+                });
+    }
+
+    /** Copies the whole registry from the local replica, linearizably. */
+    CompletableFuture<RegistryState> copy(Duration timeout) {
+        return host.requests()
+                .submit(new ReadRequest(
+                        Placement.METADATA_GROUP,
+                        MetadataMachine.COPY_REGISTRY,
+                        ReadRequest.READ_INDEX,
+                        timeout.toNanos()))
+                .thenApply(answer -> (RegistryState) Objects.requireNonNull(answer));
+    }
+}

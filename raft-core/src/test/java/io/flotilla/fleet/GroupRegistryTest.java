@@ -1,0 +1,210 @@
+package io.flotilla.fleet;
+
+import static io.flotilla.fleet.Fleet.COMMAND;
+import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
+import io.flotilla.Groups;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The metadata group is on h1 to h3. */
+class GroupRegistryTest {
+    private final Fleet fleet = new Fleet(IN_MEMORY, (host, config) -> config.placement(true));
+
+    @BeforeEach
+    void bootstrap() {
+        fleet.start(5);
+        IntStream.rangeClosed(1, 3).forEach(host -> fleet.host(host).placement().bootstrap(List.of("h1", "h2", "h3")));
+    }
+
+    private static PlacementConfig config(int hostCount) {
+        Map<String, PlacementConfig.Host> hosts = new TreeMap<>();
+        IntStream.rangeClosed(1, hostCount)
+                .forEach(host -> hosts.put("h" + host, new PlacementConfig.Host("", "", false)));
+        return PlacementConfig.ofRegistry(3, hosts);
+    }
+
+    private void enable(PlacementConfig config) {
+        fleet.await(fleet.host(1).placement().update(config, TIMEOUT));
+        fleet.await(groups(1).list(TIMEOUT));
+    }
+
+    private void enableWithGroupOneOn(String... hosts) {
+        enable(config(5).withPins(Map.of(1L, List.of(hosts))));
+    }
+
+    private Groups groups(int host) {
+        return fleet.host(host).groups();
+    }
+
+    private GroupState state(long group) {
+        return fleet.await(groups(1).state(group, TIMEOUT));
+    }
+
+    private String statuses() {
+        return fleet.stage.hosts().values().stream()
+                .map(NodeHost::status)
+                .toList()
+                .toString();
+    }
+
+    private long replicasOn(int host) {
+        return groups(host).recorded().stream()
+                .filter(each -> each.groupId() != Placement.METADATA_GROUP)
+                .count();
+    }
+
+    @Test
+    void concurrentCallersGetEvenlySpreadGroupsWithoutAnElectionTimeout() {
+        enable(config(5));
+        long startMs = fleet.stage.nowMs();
+        List<CompletableFuture<?>> calls = new ArrayList<>();
+        for (long group = -5; group < 5; group++) {
+            calls.add(groups(4).create(group << 40, TIMEOUT));
+            calls.add(groups(2).create(group << 40, TIMEOUT));
+        }
+        calls.forEach(fleet::await);
+
+        assertThat(fleet.stage.nowMs() - startMs).isLessThan(1_000);
+        assertThat(fleet.await(groups(5).list(TIMEOUT)).values()).hasSize(10).containsOnly(GroupState.ACTIVE);
+        assertThat(IntStream.rangeClosed(1, 5).mapToLong(this::replicasOn)).containsOnly(6L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void memberThatWasDownJoinsWhenItReturns(boolean wiped) {
+        enable(config(3));
+        fleet.crash(3);
+        fleet.await(groups(1).create(1, TIMEOUT));
+        fleet.write(1);
+        fleet.stage.runFor(20_000);
+        if (wiped) {
+            fleet.stage.wipe("h3");
+        }
+        fleet.start(3);
+
+        fleet.until(() -> groups(3).hasActiveVoter(1));
+        assertThat(fleet.count(3)).isEqualTo(1L);
+        fleet.await(groups(3).create(2, TIMEOUT));
+        fleet.restart(3);
+        fleet.until(() -> fleet.host(3).health().ready() && groups(3).hasActiveVoter(2));
+    }
+
+    @Test
+    void blockedCreationIsReportedAndFinishesWithoutItsCaller() {
+        enable(config(3));
+        fleet.failingToOpen.addAll(List.of("h1", "h2"));
+        assertThatThrownBy(() -> fleet.await(groups(4).create(1, TIMEOUT))).hasMessageContaining("too many open files");
+        assertThat(statuses()).contains("placement cannot create group 1 yet");
+        assertThat(state(1)).isEqualTo(GroupState.CREATING);
+        fleet.crash(4);
+        for (int host = 1; host <= 3; host++) {
+            fleet.await(groups(host).snapshot(Placement.METADATA_GROUP, TIMEOUT));
+        }
+        IntStream.rangeClosed(1, 3).forEach(fleet::restart);
+        fleet.failingToOpen.clear();
+        fleet.stage.runFor(10_000);
+
+        assertThat(state(1)).isEqualTo(GroupState.ACTIVE);
+        assertThat(statuses()).doesNotContain("placement cannot");
+        fleet.write(1);
+    }
+
+    @Test
+    void creationThatLosesItsQuorumFailsAndCanBeDestroyed() {
+        enableWithGroupOneOn("h3", "h4", "h5");
+        fleet.failingToOpen.addAll(List.of("h4", "h5"));
+        fleet.assertFails(groups(1).create(1, TIMEOUT), FlotillaException.DeadlineExceeded.class, Outcome.UNKNOWN);
+        fleet.wipe(4);
+        fleet.wipe(5);
+        fleet.failingToOpen.clear();
+        fleet.stage.runFor(5_000);
+
+        assertThat(state(1)).isEqualTo(GroupState.FAILED);
+        assertThat(statuses()).contains("destroy the group");
+        fleet.assertFails(groups(1).create(1, TIMEOUT), FlotillaException.InvalidRequest.class, Outcome.NOT_APPLIED);
+        fleet.crash(3);
+        fleet.await(groups(1).destroy(1, TIMEOUT));
+        fleet.start(3);
+        fleet.until(() -> replicasOn(3) == 0);
+    }
+
+    @Test
+    void unreachableGroupIsNotAbsentAndIsNeverCreatedAgain() {
+        enableWithGroupOneOn("h5");
+        fleet.await(groups(1).create(1, TIMEOUT));
+        fleet.wipe(5);
+
+        fleet.assertFails(
+                fleet.host(1).propose(1, COMMAND, TIMEOUT), FlotillaException.UnknownGroup.class, Outcome.NOT_APPLIED);
+        assertThat(state(1)).isEqualTo(GroupState.ACTIVE);
+        assertThat(state(2)).isEqualTo(GroupState.ABSENT);
+        fleet.assertFails(groups(5).create(1, TIMEOUT), FlotillaException.DeadlineExceeded.class, Outcome.UNKNOWN);
+        assertThat(replicasOn(5)).isZero();
+    }
+
+    @Test
+    void tooFewHostsRecordNothing() {
+        enableWithGroupOneOn("h3", "h4", "h5");
+        fleet.crash(4);
+        fleet.crash(5);
+        fleet.stage.runFor(5_000);
+
+        assertThatThrownBy(() -> fleet.await(groups(1).create(1, TIMEOUT))).hasMessageContaining("too few hosts");
+        assertThat(state(1)).isEqualTo(GroupState.ABSENT);
+        fleet.await(groups(1).create(2, TIMEOUT));
+    }
+
+    @Test
+    void existingGroupsAndTombstonesAreRecordedBeforeAnyCreation() {
+        fleet.await(groups(5).create(1, List.of("h5"), TIMEOUT));
+        fleet.write(5);
+        fleet.create(2, 3).await(groups(1).destroy(2, TIMEOUT));
+        fleet.crash(5);
+        fleet.await(fleet.host(1).placement().update(config(5), TIMEOUT));
+        assertThatThrownBy(() -> fleet.await(groups(1).create(1, TIMEOUT))).hasMessageContaining("must be up once");
+        assertThat(statuses()).contains("until hosts [h5]");
+
+        fleet.start(5);
+        fleet.await(groups(1).create(1, TIMEOUT));
+
+        assertThat(fleet.count(5)).isEqualTo(1L);
+        fleet.assertFails(groups(4).create(2, TIMEOUT), FlotillaException.GroupDestroyed.class, Outcome.NOT_APPLIED);
+        fleet.restart(4);
+        assertThatThrownBy(() -> fleet.host(4)
+                        .startReplica(GroupConfig.founding(3, 1, Map.of(1L, "h4")), fleet.factory("h4", 3)))
+                .hasMessageContaining("the group registry is on");
+    }
+
+    @Test
+    void destructionIsRecordedAfterItsCallerDies() {
+        enableWithGroupOneOn("h5");
+        fleet.await(groups(1).create(1, TIMEOUT));
+        fleet.stage.setDelay("h5", "h4", 200);
+        var unused = groups(4).destroy(1, TIMEOUT);
+        fleet.until(() -> replicasOn(5) == 0);
+        fleet.crash(4);
+        fleet.stage.runFor(8_000);
+
+        assertThat(state(1)).isEqualTo(GroupState.DESTROYED);
+        assertThat(fleet.await(groups(1).list(TIMEOUT))).isEmpty();
+    }
+}
