@@ -6,6 +6,7 @@ import io.flotilla.client.SessionCommand;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,14 @@ public final class GroupClient<C, Q, R> {
      * @param result the state machine's result
      */
     public record Applied<R>(long index, R result) {}
+
+    /**
+     * A command that the group has executed, from {@link GroupClient#subscribe}.
+     *
+     * @param index its log index
+     * @param command the decoded command
+     */
+    public record Executed<C>(long index, C command) {}
 
     private GroupClient(NodeHost host, long groupId, GroupCodec<C, Q, R> codec) {
         this.host = Objects.requireNonNull(host, "host");
@@ -153,6 +162,20 @@ public final class GroupClient<C, Q, R> {
         return decodeAnswer(host.staleRead(groupId, encode(codec.queries(), query)));
     }
 
+    /**
+     * Returns a publisher of the executed commands from {@code fromIndex}; see {@link Reads#subscribe}. A command that
+     * cannot be decoded ends the subscription with {@link FlotillaException.InvalidRequest}, which names its index.
+     */
+    public Flow.Publisher<Executed<C>> subscribe(long fromIndex) {
+        Flow.Publisher<LogEntry> entries = host.reads().subscribe(groupId, fromIndex);
+        return subscriber -> entries.subscribe(new DecodingSubscriber(subscriber));
+    }
+
+    /** Returns the index from which to {@link #subscribe} to new commands only; see {@link Reads#nextIndex}. */
+    public CompletableFuture<Long> nextIndex(Duration timeout) {
+        return host.reads().nextIndex(groupId, timeout);
+    }
+
     /** Like {@code thenApply}, but does not wrap failures, and propagates cancellation so that retries end. */
     private static <A extends @Nullable Object, B> CompletableFuture<B> call(
             Supplier<CompletableFuture<A>> request, Function<A, B> decoder) {
@@ -225,5 +248,47 @@ public final class GroupClient<C, Q, R> {
         }
         byte[] bytes = result == null ? new byte[0] : (byte[]) result;
         return Objects.requireNonNull(codec.results().decode(bytes), "the codec returned null");
+    }
+
+    /** Decodes each log entry for a typed subscriber. */
+    private final class DecodingSubscriber implements Flow.Subscriber<LogEntry> {
+        private final Flow.Subscriber<? super Executed<C>> target;
+        private Flow.@Nullable Subscription subscription;
+
+        DecodingSubscriber(Flow.Subscriber<? super Executed<C>> target) {
+            this.target = Objects.requireNonNull(target, "subscriber");
+        }
+
+        @Override
+        public void onSubscribe(Flow.Subscription started) {
+            subscription = started;
+            target.onSubscribe(started);
+        }
+
+        @Override
+        public void onNext(LogEntry entry) {
+            C command;
+            try {
+                command = Objects.requireNonNull(codec.commands().decode(entry.command()), "the codec returned null");
+            } catch (Throwable e) { // even an Error must reach the subscriber
+                Objects.requireNonNull(subscription).cancel();
+                target.onError(new FlotillaException.InvalidRequest(
+                        "cannot decode the command at index " + entry.index() + " of group " + groupId + ": " + e
+                                + "; fix the codec, or subscribe from the next index",
+                        e));
+                return;
+            }
+            target.onNext(new Executed<>(entry.index(), command));
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            target.onError(cause);
+        }
+
+        @Override
+        public void onComplete() {
+            target.onComplete();
+        }
     }
 }

@@ -1,7 +1,8 @@
 package io.flotilla;
 
 /**
- * A committed log entry, as returned by {@link Reads#log}. Two instances are equal only if they share their array.
+ * A committed log entry, as returned by {@link Reads#log} and {@link Reads#subscribe}. Two instances are equal only if
+ * they share their array.
  *
  * @param index the index of the entry
  * @param term the term of the entry
@@ -16,7 +17,10 @@ public record LogEntry(long index, long term, Type type, byte[] command, long se
     public enum Type {
         /** A command that the state machine has applied. */
         COMMAND,
-        /** One attempt of a session command. The state machine skipped it if it is a duplicate or had expired. */
+        /**
+         * One attempt of a session command. The state machine skipped it if it is a duplicate or had expired. A
+         * subscription delivers only the attempt that ran.
+         */
         SESSION_COMMAND,
         /** A step of a membership change, or a change of the group's features. */
         MEMBERSHIP,

@@ -3,6 +3,7 @@ package io.flotilla;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +75,50 @@ public interface Reads {
      *     snapshot, or the host is disabled because it bootstrapped a second cluster after its data was wiped
      */
     default @Nullable Object stale(long groupId, Object query) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Returns a publisher of the commands that a group has executed, in log order, on any host. Each subscriber gets
+     * every such command from {@code fromIndex} once. Indexes have gaps, because internal entries, session duplicates and
+     * expired session commands are left out. The subscriber owns the entries.
+     *
+     * <p>A subscription reads the local replica if it can, and otherwise another member. It continues across leader
+     * changes, snapshot installs and membership changes, and waits while no member is reachable. It reads only while the
+     * subscriber has demand, and buffers at most 256 KiB or one command.
+     *
+     * <p>A subscriber's methods are called one at a time, on threads that only run subscribers, and may block. If one
+     * throws, the exception is logged and the subscription is cancelled. {@code onComplete} is never called. A
+     * subscription ends when it is cancelled, or with one of these errors, possibly before the latest commands:
+     *
+     * <ul>
+     *   <li>{@link FlotillaException.LogCompacted}: no reachable member has the next entry; see {@link
+     *       io.flotilla.config.GroupConfig#retainLogBytes};
+     *   <li>{@link FlotillaException.GroupDestroyed};
+     *   <li>{@link FlotillaException.UnknownGroup}: no connected host ran the group when the subscription began;
+     *   <li>{@link FlotillaException.Unsupported}: the members run an older release;
+     *   <li>{@link FlotillaException.Unavailable}: this host is disabled, its replica is disabled and no other member
+     *       answers, or the id now belongs to another group;
+     *   <li>{@link FlotillaException.Stopped}: this host has closed. Only this error is also signalled without demand,
+     *       and on the subscribing thread if the host was already closed.
+     * </ul>
+     *
+     * @param fromIndex the first log index, at least 1; it may be beyond the end of the log. To resume, pass the index
+     *     of the last entry received plus one. To start from now, pass the result of {@link #nextIndex}
+     * @throws FlotillaException.InvalidRequest if {@code fromIndex} is less than 1
+     */
+    default Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Returns the index from which to {@link #subscribe} to new commands only, on any host. Every command that was
+     * acknowledged before this call has a lower index, and no command that is proposed after its completion does.
+     *
+     * @return fails like {@link #linearizable}, or with {@link FlotillaException.Unsupported} if this host has no full
+     *     replica and the leader runs an older release
+     */
+    default CompletableFuture<Long> nextIndex(long groupId, Duration timeout) {
         throw new UnsupportedOperationException();
     }
 }

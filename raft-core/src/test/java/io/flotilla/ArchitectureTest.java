@@ -178,7 +178,7 @@ final class ArchitectureTest {
                 .resideInAPackage(BASE + ".host")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(BASE + ".host.placement", BASE + ".host.assembly")
+                .resideInAnyPackage(BASE + ".host.placement", BASE + ".host.subscription", BASE + ".host.assembly")
                 .check(CORE);
         noClasses()
                 .that()

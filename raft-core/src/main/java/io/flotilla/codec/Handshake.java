@@ -69,6 +69,9 @@ public record Handshake(
     /** Feature: accepts forwarded session commands up to {@link io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES}. */
     public static final long LONG_SESSION_COMMANDS = 1L << 16;
 
+    /** Feature: serves the host calls of subscriptions ({@link LogFetch}). */
+    public static final long SUBSCRIPTIONS = 1L << 17;
+
     /** The only protocol version. */
     public static final int PROTOCOL_VERSION = 1;
 

@@ -10,6 +10,7 @@ import io.flotilla.codec.StoredRecord.PinRecord;
 import io.flotilla.codec.StoredRecord.PinnedByRecord;
 import io.flotilla.codec.StoredRecord.QuarantineRecord;
 import io.flotilla.codec.StoredRecord.RemovedRecord;
+import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SeenRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
@@ -44,9 +45,11 @@ import org.agrona.concurrent.UnsafeBuffer;
  *          10 Opening    i64 × 4 store point
  *          11 Seen       name hostId, i64 × 4 store point
  *          12 Settings   i64 groupId, i64 replicaId, i32 electionTimeoutMs, i64 maxUncommittedBytes,
- *                      i64 snapshotAfterEntries, i64 snapshotAfterBytes
+ *                      i64 snapshotAfterEntries, i64 snapshotAfterBytes, i64 retainLogBytes unless it is 0
  *          13 Features   name hostId, i64 feature bits
  *          14 Sessions   i64 index, i64 commandIndex, session table to the end
+ *          15 RetainedLog i64 replicaId, i64 groupUid, i64 skippedFrom, i64 appliedIndex,
+ *                      i32 count, count × (i64 first, i64 last), i32 count, count × (i64 lastIndex, i64 bytes)
  * </pre>
  */
 public final class RecordCodec {
@@ -71,6 +74,7 @@ public final class RecordCodec {
     private static final int SETTINGS = 12;
     private static final int FEATURES = 13;
     private static final int SESSIONS = 14;
+    private static final int RETAINED_LOG = 15;
 
     private RecordCodec() {}
 
@@ -185,6 +189,9 @@ public final class RecordCodec {
         } else if (value instanceof StoredRecord.SettingsRecord settings) {
             putSettings(body, settings.config());
             return SETTINGS;
+        } else if (value instanceof RetainedLogRecord retained) {
+            putRetainedLog(body, retained);
+            return RETAINED_LOG;
         }
         throw new AssertionError("no encoding for record type " + value.getClass());
     }
@@ -196,6 +203,9 @@ public final class RecordCodec {
         body.appendLong(config.maxUncommittedBytes());
         body.appendLong(config.snapshotAfterEntries());
         body.appendLong(config.snapshotAfterBytes());
+        if (config.retainLogBytes() != 0) {
+            body.appendLong(config.retainLogBytes());
+        }
     }
 
     private static StoredRecord readSettings(PayloadReader body) throws BadFrameException {
@@ -207,12 +217,48 @@ public final class RecordCodec {
                     body.readInt(),
                     body.readLong(),
                     body.readLong(),
-                    body.readLong());
+                    body.readLong(),
+                    body.remaining() == 0 ? 0 : body.readLong());
             body.requireEnd();
             return new StoredRecord.SettingsRecord(config);
         } catch (FlotillaException.InvalidRequest e) {
             throw new BadFrameException(String.valueOf(e.getMessage()));
         }
+    }
+
+    private static void putRetainedLog(FrameBuffer body, RetainedLogRecord record) {
+        body.appendLong(record.replicaId());
+        body.appendLong(record.groupUid());
+        body.appendLong(record.skippedFrom());
+        body.appendLong(record.appliedIndex());
+        putPairs(body, record.skipped());
+        putPairs(body, record.segments());
+    }
+
+    private static void putPairs(FrameBuffer body, long[] pairs) {
+        body.appendInt(pairs.length / 2);
+        for (long value : pairs) {
+            body.appendLong(value);
+        }
+    }
+
+    private static RetainedLogRecord readRetainedLog(PayloadReader body) throws BadFrameException {
+        RetainedLogRecord record = new RetainedLogRecord(
+                body.readLong(), body.readLong(), body.readLong(), body.readLong(), readPairs(body), readPairs(body));
+        body.requireEnd();
+        return record;
+    }
+
+    private static long[] readPairs(PayloadReader body) throws BadFrameException {
+        int count = body.readInt();
+        if (count < 0 || count > body.remaining() / (2 * Long.BYTES)) {
+            throw new BadFrameException(count + " pairs do not fit in " + body.remaining() + " bytes");
+        }
+        long[] pairs = new long[2 * count];
+        for (int i = 0; i < pairs.length; i++) {
+            pairs[i] = body.readLong();
+        }
+        return pairs;
     }
 
     private static void putMemberships(FrameBuffer body, MembershipsRecord record) {
@@ -334,6 +380,7 @@ public final class RecordCodec {
             case SESSIONS ->
                 new StoredRecord.SessionsRecord(body.readLong(), body.readLong(), body.readBytes(body.remaining()));
             case SETTINGS -> readSettings(body);
+            case RETAINED_LOG -> readRetainedLog(body);
             case MEMBERSHIPS -> readMemberships(body, buffer);
             case SNAPSHOT -> readSnapshot(body);
             case OPENING -> {

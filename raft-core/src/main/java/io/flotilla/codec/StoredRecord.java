@@ -68,6 +68,19 @@ public sealed interface StoredRecord {
     record SessionsRecord(long index, long commandIndex, byte[] table) implements StoredRecord {}
 
     /**
+     * Describes the applied part of a replica's log, which a restart may not replay.
+     *
+     * @param skippedFrom the first index that {@code skipped} describes
+     * @param appliedIndex the last index that {@code skipped} describes
+     * @param skipped the session commands that did not run, as ascending pairs of a first and a last index
+     * @param segments the sizes of consecutive parts of the log, as ascending pairs of a last index and bytes
+     */
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+    record RetainedLogRecord(
+            long replicaId, long groupUid, long skippedFrom, long appliedIndex, long[] skipped, long[] segments)
+            implements StoredRecord {}
+
+    /**
      * The memberships of a group's log on this host. They are written with every log write that changes them, so that
      * opening needs to read no entries. A group without this record has its initial membership.
      *

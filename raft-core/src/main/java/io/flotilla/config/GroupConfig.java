@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  *     until the log is half the size of its last snapshot. Thousands of busy groups take snapshots earlier, to bound
  *     the heap of their logs, unless {@code snapshotAfterEntries} is {@code Long.MAX_VALUE}. If both are {@code Long.MAX_VALUE}, snapshots are taken only
  *     on demand, as they always are for on-disk state machines
+ * @param retainLogBytes the bytes of the most recently applied log that this replica keeps even if a snapshot or a sync
+ *     covers them, so that a subscriber can be this far behind. At least 0, which is the default. A witness ignores it
  */
 public record GroupConfig(
         long groupId,
@@ -33,7 +35,8 @@ public record GroupConfig(
         int electionTimeoutMs,
         long maxUncommittedBytes,
         long snapshotAfterEntries,
-        long snapshotAfterBytes) {
+        long snapshotAfterBytes,
+        long retainLogBytes) {
     /** A placeholder replica id. The group assigns the real id when it adds this host. */
     public static final long JOINING = -1;
 
@@ -66,6 +69,9 @@ public record GroupConfig(
                     "snapshotAfterEntries and snapshotAfterBytes must be at least 1, not " + snapshotAfterEntries
                             + " and " + snapshotAfterBytes);
         }
+        if (retainLogBytes < 0) {
+            throw new FlotillaException.InvalidRequest("retainLogBytes must be at least 0, not " + retainLogBytes);
+        }
         if (founders != null) {
             founders = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(founders));
             requireDistinct(groupId, founders);
@@ -78,6 +84,26 @@ public record GroupConfig(
                         "a group has at most " + Limits.MAX_MEMBERS + " members, not " + founders.size());
             }
         }
+    }
+
+    /** Creates a configuration that retains no log for subscribers. */
+    public GroupConfig(
+            long groupId,
+            long replicaId,
+            @Nullable Map<Long, String> founders,
+            int electionTimeoutMs,
+            long maxUncommittedBytes,
+            long snapshotAfterEntries,
+            long snapshotAfterBytes) {
+        this(
+                groupId,
+                replicaId,
+                founders,
+                electionTimeoutMs,
+                maxUncommittedBytes,
+                snapshotAfterEntries,
+                snapshotAfterBytes,
+                0);
     }
 
     /** Creates a configuration with the default snapshot thresholds. */
@@ -136,7 +162,8 @@ public record GroupConfig(
                 electionTimeoutMs,
                 maxUncommittedBytes,
                 snapshotAfterEntries,
-                snapshotAfterBytes);
+                snapshotAfterBytes,
+                retainLogBytes);
     }
 
     /** Returns default settings for a replica that has run on this host before. Its stored membership is used. */
@@ -147,12 +174,33 @@ public record GroupConfig(
     /** Returns a copy with the given {@code electionTimeoutMs}. */
     public GroupConfig withElectionTimeoutMs(int timeoutMs) {
         return new GroupConfig(
-                groupId, replicaId, founders, timeoutMs, maxUncommittedBytes, snapshotAfterEntries, snapshotAfterBytes);
+                groupId,
+                replicaId,
+                founders,
+                timeoutMs,
+                maxUncommittedBytes,
+                snapshotAfterEntries,
+                snapshotAfterBytes,
+                retainLogBytes);
     }
 
     /** Returns a copy with the given {@code snapshotAfterEntries} and {@code snapshotAfterBytes}. */
     public GroupConfig withSnapshotAfter(long entries, long bytes) {
-        return new GroupConfig(groupId, replicaId, founders, electionTimeoutMs, maxUncommittedBytes, entries, bytes);
+        return new GroupConfig(
+                groupId, replicaId, founders, electionTimeoutMs, maxUncommittedBytes, entries, bytes, retainLogBytes);
+    }
+
+    /** Returns a copy with the given {@code retainLogBytes}. */
+    public GroupConfig withRetainLogBytes(long bytes) {
+        return new GroupConfig(
+                groupId,
+                replicaId,
+                founders,
+                electionTimeoutMs,
+                maxUncommittedBytes,
+                snapshotAfterEntries,
+                snapshotAfterBytes,
+                bytes);
     }
 
     /** Returns a copy without the initial members, which a running replica does not need once they are stored. */
@@ -164,7 +212,8 @@ public record GroupConfig(
                 electionTimeoutMs,
                 maxUncommittedBytes,
                 snapshotAfterEntries,
-                snapshotAfterBytes);
+                snapshotAfterBytes,
+                retainLogBytes);
     }
 
     /** Returns the initial membership. Requires {@link #founders} to be non-null. */

@@ -285,6 +285,11 @@ public final class Engine {
         return context.limits().support() ? Handshake.LONG_SESSION_COMMANDS : 0;
     }
 
+    /** The handshake's feature bit for subscriptions, which the simulator omits to imitate an older release. */
+    long subscriptionFeatures() {
+        return context.limits().support() ? Handshake.SUBSCRIPTIONS : 0;
+    }
+
     public Measurements metrics() {
         return metrics;
     }

@@ -71,6 +71,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.RESTORING_ACKS
                         | engine.livenessFeatures()
                         | engine.sessionFeatures()
+                        | engine.subscriptionFeatures()
                         | GroupFeatures.known()
                         | (engine.mayReplacePinnedStore() ? Handshake.JOINS : 0),
                 hostId,

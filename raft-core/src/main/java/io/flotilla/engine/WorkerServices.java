@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
+import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
@@ -266,6 +267,13 @@ final class WorkerServices implements ReplicaServices {
         handle.publishSessions(checkpoint);
         writes.add(new WriteBatch.RecordWrite(
                 RecordKeys.sessionsKey(handle.config().groupId()), RecordCodec.encode(checkpoint)));
+    }
+
+    @Override
+    public void recordRetainedLog(ReplicaHandle handle, RetainedLogRecord record) {
+        handle.publishRetainedLog(record);
+        writes.add(new WriteBatch.RecordWrite(
+                RecordKeys.retainedLogKey(handle.config().groupId()), RecordCodec.encode(record)));
     }
 
     @Override

@@ -87,6 +87,11 @@ public final class GroupCalls {
         if (replicas.member(groupId) != null) {
             return requests.submit(new MembershipRequest(groupId, Request.timeoutNs(timeout)));
         }
+        return membershipOnLeader(groupId, timeout);
+    }
+
+    /** Reads the membership on the leader's host, even if this host has a replica. */
+    public CompletableFuture<MembershipEntry> membershipOnLeader(long groupId, Duration timeout) {
         return callWithRetries(groupId, new GroupCall.ReadMembership(), Effect.READ_ONLY, timeout);
     }
 

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Reads}. */
@@ -29,11 +30,20 @@ public final class HostReads implements Reads {
     private final RequestIntake requests;
     private final GroupCalls calls;
     private final LogDb store;
+    private final Subscriptions subscriptions;
 
-    public HostReads(RequestIntake requests, GroupCalls calls, LogDb store) {
+    /** The methods of {@link Reads} that the package {@code subscription} implements. */
+    public interface Subscriptions {
+        Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex);
+
+        CompletableFuture<Long> nextIndex(long groupId, Duration timeout);
+    }
+
+    public HostReads(RequestIntake requests, GroupCalls calls, LogDb store, Subscriptions subscriptions) {
         this.requests = requests;
         this.calls = calls;
         this.store = store;
+        this.subscriptions = subscriptions;
     }
 
     @Override
@@ -105,7 +115,8 @@ public final class HostReads implements Reads {
         return entries(blocks, fromIndex, high, maxBytes);
     }
 
-    private static List<LogEntry> entries(List<EntryBlock> blocks, long low, long high, int maxBytes) {
+    /** Copies the entries {@code [low, high)}, up to {@code maxBytes} as in {@link Reads#log}. */
+    public static List<LogEntry> entries(List<EntryBlock> blocks, long low, long high, int maxBytes) {
         List<LogEntry> entries = new ArrayList<>();
         EntryCursor cursor = new EntryCursor();
         long bytes = 0;
@@ -151,5 +162,15 @@ public final class HostReads implements Reads {
     @Override
     public CompletableFuture<@Nullable Object> linearizable(long groupId, Object query, Duration timeout) {
         return calls.read(groupId, query, ReadRequest.READ_INDEX, timeout);
+    }
+
+    @Override
+    public Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex) {
+        return subscriptions.subscribe(groupId, fromIndex);
+    }
+
+    @Override
+    public CompletableFuture<Long> nextIndex(long groupId, Duration timeout) {
+        return subscriptions.nextIndex(groupId, timeout);
     }
 }

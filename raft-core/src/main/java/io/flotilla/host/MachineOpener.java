@@ -121,7 +121,7 @@ public final class MachineOpener {
             ReplicaMachine recovered =
                     new ReplicaMachine(machine, header.index(), header.commandIndex(), maxSessions, resultMemory);
             if (header.membership().membership().features().supports(GroupFeatures.SESSIONS)) {
-                recovered.restoreSessions(recovered.decodeSessions(header.sessions()), header.index());
+                recovered.restoreSessions(recovered.decodeSessions(header.sessions(), header.index()), header.index());
             }
             return recovered;
         } catch (IOException e) {

@@ -7,6 +7,7 @@ import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.MembershipsRecord;
 import io.flotilla.codec.StoredRecord.QuarantineRecord;
 import io.flotilla.codec.StoredRecord.RemovedRecord;
+import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SettingsRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
@@ -59,6 +60,9 @@ public final class ReplicaCatalog {
         boolean syncFailed;
         /** The latest checkpoint of the session table of an on-disk state machine. */
         StoredRecord.@Nullable SessionsRecord sessions;
+        /** The latest description of the log that a restart does not replay. */
+        @Nullable
+        RetainedLogRecord retainedLog;
 
         Entry(GroupRecord group) {
             this.group = group;
@@ -122,6 +126,7 @@ public final class ReplicaCatalog {
         long groupId = entry.group.groupId();
         entry.snapshot = read(records, RecordKeys.snapshotKey(groupId), SnapshotRecord.class);
         entry.sessions = read(records, RecordKeys.sessionsKey(groupId), StoredRecord.SessionsRecord.class);
+        entry.retainedLog = read(records, RecordKeys.retainedLogKey(groupId), RetainedLogRecord.class);
         QuarantineRecord quarantine = read(records, RecordKeys.quarantineKey(groupId), QuarantineRecord.class);
         entry.quarantine = quarantine == null ? null : quarantine.reason();
         SettingsRecord settings = read(records, RecordKeys.settingsKey(groupId), SettingsRecord.class);
@@ -295,6 +300,9 @@ public final class ReplicaCatalog {
             }
             if (handle.sessions() != null) {
                 entry.sessions = handle.sessions();
+            }
+            if (handle.retainedLog() != null) {
+                entry.retainedLog = handle.retainedLog();
             }
             entry.restart = restart;
             entry.failed = restart == null;

@@ -39,7 +39,7 @@ public final class ReplicaRegistry {
     void put(ReplicaHandle handle) {
         Long groupId = handle.config().groupId(); // boxed once for both maps
         synchronized (inOrder) {
-            byGroup.put(groupId, handle);
+            notifySubscriptions(byGroup.put(groupId, handle));
             inOrder.put(groupId, handle);
         }
         handle.setWatcher(watcher);
@@ -50,9 +50,15 @@ public final class ReplicaRegistry {
     @Nullable
     ReplicaHandle remove(long groupId) {
         synchronized (inOrder) {
-            byGroup.remove(groupId);
+            notifySubscriptions(byGroup.remove(groupId));
             onChange(groupId);
             return inOrder.remove(groupId);
+        }
+    }
+
+    private static void notifySubscriptions(@Nullable ReplicaHandle former) {
+        if (former != null) {
+            former.notifySubscriptions();
         }
     }
 

@@ -321,7 +321,8 @@ public final class ReplicaStarter {
                     group.electionTimeoutMs(),
                     group.maxUncommittedBytes(),
                     group.snapshotAfterEntries(),
-                    group.snapshotAfterBytes());
+                    group.snapshotAfterBytes(),
+                    group.retainLogBytes());
             requireInitialMember(founding);
             return bootstrap(founding, invitation.groupUid(), offered, stop);
         }
@@ -392,6 +393,7 @@ public final class ReplicaStarter {
     private Prepared buildStart(
             ReplicaCatalog.Entry entry, ReplicaHandle handle, InitialState state, @Nullable LogWrite firstWrite) {
         long groupId = entry.group.groupId();
+        handle.restoreRetainedLog(entry.retainedLog);
         List<RecordWrite> records = new ArrayList<>();
         if (firstWrite != null) {
             records.add(new RecordWrite(RecordKeys.groupKey(groupId), RecordCodec.encode(entry.group)));

@@ -140,7 +140,7 @@ public final class RequestIntake {
     }
 
     /** False if this host or its replica has failed, so that a retry is pointless. */
-    boolean canRoute(long groupId) {
+    public boolean canRoute(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
         return !lifecycle.isClosed()
                 && engine.failure() == null
@@ -148,7 +148,7 @@ public final class RequestIntake {
     }
 
     /** Whether this host has a full replica of the group, or waits to join it. */
-    boolean hasData(long groupId) {
+    public boolean hasData(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
         return handle == null ? lifecycle.isLocal(groupId) : !handle.isWitness();
     }

@@ -46,7 +46,7 @@ public final class SessionRecovery {
             machine.restoreSessions(
                     replay(
                             key,
-                            machine.decodeSessions(checkpoint.table()),
+                            machine.decodeSessions(checkpoint.table(), checkpoint.index()),
                             Math.max(checkpoint.index() + 1, firstIndex),
                             high,
                             store),

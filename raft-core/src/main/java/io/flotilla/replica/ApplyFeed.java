@@ -255,12 +255,18 @@ final class ApplyFeed {
             applied = done.high - 1;
             for (int i = 0; i < done.blocks.size(); i++) {
                 EntryBlock block = done.blocks.get(i);
-                appliedBytes += block.lastIndex() <= applied ? block.length() : 0;
+                if (block.lastIndex() <= applied) {
+                    appliedBytes += block.length();
+                    replica.snapshots().onBlockApplied(block);
+                }
             }
         } else if (done.syncOnly) {
             if (done.checkpoint != null && replica.failure() == null) {
                 // Write the session checkpoint before any compaction that this sync allows.
                 services.recordSessions(replica.handle(), done.checkpoint);
+            }
+            if (done.syncedIndex > 0 && replica.failure() == null) {
+                replica.snapshots().recordRetainedLog(done.checkpoint != null);
             }
             synced = Math.max(synced, done.syncedIndex);
         }

@@ -4,7 +4,6 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostRequest;
-import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
@@ -244,6 +243,7 @@ public final class Replica extends Scheduled {
         if (feed.onDone(task)) {
             raft.step(new LocalInput.Applied(feed.appliedIndex()), nowNs);
             snapshots.onApplied(blocks);
+            handle.notifySubscriptions();
             if (clock != null) {
                 clock.onApplied();
             }
@@ -559,12 +559,10 @@ public final class Replica extends Scheduled {
 
     /**
      * The index up to which the log can be compacted: those entries are in the state machine's durable state or in a
-     * snapshot, and no member needs them.
+     * snapshot, no member needs them, and they are not retained for subscribers.
      */
     public long compactableIndex() {
-        SnapshotRecord newest = handle.snapshot();
-        long covered = isOnDisk() ? feed.syncedIndex() : newest == null ? 0 : newest.index();
-        return snapshots.compactionIndex(covered, services.allPeersSupportSnapshotTransfer());
+        return snapshots.compactionIndex(services.allPeersSupportSnapshotTransfer());
     }
 
     // ---- scheduling -------------------------------------------------------------------------------------------------

@@ -5,6 +5,7 @@ import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
 import io.flotilla.codec.StoredRecord;
+import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
@@ -13,6 +14,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.SkippedEntries;
 import java.util.SortedMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +68,10 @@ public final class ReplicaHandle {
     private volatile boolean removed;
 
     private volatile StoredRecord.@Nullable SessionsRecord sessions;
+    private volatile @Nullable RetainedLogRecord retainedLog;
+    /** Null unless subscriptions are reading this replica's log. */
+    private volatile @Nullable Runnable subscriptionListener;
+
     private volatile @Nullable MembershipEntry committedMembership;
 
     /** @param worker number of the step worker that owns the replica */
@@ -262,6 +268,27 @@ public final class ReplicaHandle {
         sessions = checkpoint;
     }
 
+    /** The latest stored description of the applied log; null if there is none. */
+    public @Nullable RetainedLogRecord retainedLog() {
+        return retainedLog;
+    }
+
+    public void publishRetainedLog(RetainedLogRecord record) {
+        retainedLog = record;
+    }
+
+    /** Continues from a stored record, unless it belongs to another replica. Call before the replica starts. */
+    public void restoreRetainedLog(@Nullable RetainedLogRecord record) {
+        if (record == null || record.replicaId() != config.replicaId() || record.groupUid() != groupUid) {
+            return;
+        }
+        retainedLog = record;
+        SkippedEntries skipped = machine.skippedEntries();
+        if (skipped != null) {
+            skipped.restore(record);
+        }
+    }
+
     /** The newest membership known to be committed; null until the replica is active. */
     public @Nullable MembershipEntry committedMembership() {
         return committedMembership;
@@ -318,5 +345,25 @@ public final class ReplicaHandle {
 
     private void notifyWatcher() {
         watcher.accept(config.groupId());
+        notifySubscriptions();
+    }
+
+    /**
+     * Sets the callback that runs when the replica has applied entries, has changed its status or has stopped. The
+     * callback must not block. Null removes it.
+     */
+    public void setSubscriptionListener(@Nullable Runnable listener) {
+        subscriptionListener = listener;
+    }
+
+    boolean hasSubscriptions() {
+        return subscriptionListener != null;
+    }
+
+    public void notifySubscriptions() {
+        Runnable listener = subscriptionListener;
+        if (listener != null) {
+            listener.run();
+        }
     }
 }

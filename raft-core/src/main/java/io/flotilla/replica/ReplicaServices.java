@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord;
+import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LogWrite;
@@ -121,6 +122,9 @@ public interface ReplicaServices {
 
     /** Adds a checkpoint of the session table to the current write batch. */
     void recordSessions(ReplicaHandle handle, StoredRecord.SessionsRecord checkpoint);
+
+    /** Stores the description of a replica's applied log with the next write batch. */
+    void recordRetainedLog(ReplicaHandle handle, RetainedLogRecord record);
 
     /** The feature bits that a host is known to support; 0 if it has never connected. */
     long featuresOf(String hostId);

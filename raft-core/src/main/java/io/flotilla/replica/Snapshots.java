@@ -3,13 +3,16 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.SnapshotInfo;
+import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.SkippedEntries;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotStorageException;
 import io.flotilla.statemachine.SnapshotAbortedException;
@@ -69,6 +72,10 @@ public final class Snapshots {
     private final long dueEntries;
     private final long dueBytes;
     private final RetainedLog retained = new RetainedLog();
+    /** Null unless the replica is configured to retain log. */
+    private final @Nullable RetentionWindow retention;
+    /** Null unless the replica has subscriptions. */
+    private @Nullable CompactionGrace grace;
     /**
      * The requests that wait for the next snapshot. The snapshot in progress cannot serve them, because it may lack
      * entries that their callers have seen applied.
@@ -110,6 +117,10 @@ public final class Snapshots {
         this.automatic = handle.machine().kind() != StateMachineKind.ON_DISK;
         this.dueEntries = scaled(config.snapshotAfterEntries(), share());
         this.dueBytes = scaled(config.snapshotAfterBytes(), share());
+        RetainedLogRecord stored = handle.retainedLog();
+        this.retention = config.retainLogBytes() == 0 || handle.isWitness()
+                ? null
+                : new RetentionWindow(config.retainLogBytes(), stored == null ? new long[0] : stored.segments());
     }
 
     private int share() {
@@ -226,6 +237,7 @@ public final class Snapshots {
      */
     void process(long nowNs) {
         endServing(nowNs);
+        advanceGrace(nowNs);
         SnapshotRecord newest = handle.snapshot();
         if (automatic && newest != null && newest.index() >= raft.firstIndex()) {
             long index = replica.compactableIndex();
@@ -306,9 +318,13 @@ public final class Snapshots {
         return saving;
     }
 
-    /** Whether there is no snapshot work: none in progress, being sent, due or awaiting a retry. */
+    /** Whether there is no snapshot work: none in progress, being sent, due, or awaiting a retry or compaction. */
     boolean isIdle(long nowNs) {
-        return inProgress == null && served == null && (failures == 0 || nowNs - notBeforeNs >= 0) && !isDue(nowNs);
+        return inProgress == null
+                && served == null
+                && !isInGracePeriod()
+                && (failures == 0 || nowNs - notBeforeNs >= 0)
+                && !isDue(nowNs);
     }
 
     /** Called when the task has finished. Returns whether there is a file to record. */
@@ -317,6 +333,7 @@ public final class Snapshots {
         feed.setPaused(false);
         Throwable failure = task.failure();
         if (failure == null && replica.failure() == null) {
+            recordRetainedLog(true);
             return true;
         }
         inProgress = null;
@@ -359,14 +376,59 @@ public final class Snapshots {
         answer(task.callers, record);
     }
 
+    // ---- compaction -------------------------------------------------------------------------------------------------
+
+    /** Called when the last entry of a block has been applied. */
+    void onBlockApplied(EntryBlock block) {
+        if (retention != null) {
+            retention.add(block.lastIndex(), block.length());
+        }
+    }
+
     /**
-     * The index up to which the log can be compacted; 0 for none.
+     * Stores the skipped entries and the size of the applied log, if the replica tracks either. Call at each snapshot
+     * and sync, because a restart does not replay the entries before it.
      *
-     * @param covered the index up to which this replica itself needs no entries
+     * @param withSessionTable whether the session table, if there is one, is stored in the same batch
      */
-    long compactionIndex(long covered, boolean snapshotsAreSent) {
+    void recordRetainedLog(boolean withSessionTable) {
+        SkippedEntries tracked = handle.machine().skippedEntries();
+        if (retention == null && (tracked == null || !withSessionTable || handle.isWitness())) {
+            return;
+        }
+        SkippedEntries skipped = tracked == null ? new SkippedEntries(1) : tracked;
+        skipped.discardBefore(raft.firstIndex());
+        long[] segments = retention == null ? new long[0] : retention.toPairs();
+        services.recordRetainedLog(
+                handle, skipped.toRecord(replica.key(), replica.groupUid(), feed.appliedIndex(), segments));
+    }
+
+    private void advanceGrace(long nowNs) {
+        if (!handle.hasSubscriptions()) {
+            grace = null;
+        } else if (grace == null) {
+            grace = new CompactionGrace(coveredIndex());
+        } else {
+            grace.advance(coveredIndex(), nowNs);
+        }
+    }
+
+    private boolean isInGracePeriod() {
+        return grace != null && grace.isRunning();
+    }
+
+    /** The index up to which this replica itself needs no entries. */
+    private long coveredIndex() {
+        SnapshotRecord newest = handle.snapshot();
+        return replica.isOnDisk() ? feed.syncedIndex() : newest == null ? 0 : newest.index();
+    }
+
+    /** The index up to which the log can be compacted; 0 for none. */
+    long compactionIndex(boolean snapshotsAreSent) {
         SnapshotRecord fetched = served;
-        long index = retained.compactionIndex(covered, raft.matchedByAll(), snapshotsAreSent);
+        long index = retained.compactionIndex(coveredIndex(), raft.matchedByAll(), snapshotsAreSent);
+        index = retention == null ? index : Math.min(index, retention.compactionIndex());
+        index = grace == null ? index : Math.min(index, grace.compactionIndex());
         return fetched == null ? index : Math.min(index, fetched.index());
     }
 }

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * {@code IN_MEMORY} state machine, until {@code saveSnapshot} has returned.
  */
 public final class ReplicaMachine {
+    /** A query that {@link #lookup} answers with the applied index, without calling the state machine. */
+    public static final Object APPLIED_INDEX_QUERY = new Object();
+
     /** Receives the results of a batch, in index order. */
     public interface Results {
         void onResult(long index, long value, byte @Nullable [] data);
@@ -350,7 +353,7 @@ public final class ReplicaMachine {
             if (EntryKind.isSession(blocks.get(i).kind())) {
                 SessionFilter filter = sessions;
                 if (filter == null) {
-                    filter = new SessionFilter(decodeSessions(new byte[0]), resultMemory);
+                    filter = new SessionFilter(decodeSessions(new byte[0], 0), resultMemory);
                     sessions = filter;
                 }
                 sessionsChanged = true;
@@ -380,9 +383,17 @@ public final class ReplicaMachine {
         appliedIndex = index;
     }
 
-    /** Decodes a session table, and gives it this replica's limit on the number of sessions. */
-    public SessionTable decodeSessions(byte[] encoded) {
-        return new SessionTable(encoded, maxSessions);
+    /** Decodes the session table as of {@code index}, and gives it this replica's limit on the number of sessions. */
+    public SessionTable decodeSessions(byte[] encoded, long index) {
+        SessionTable table = new SessionTable(encoded, maxSessions);
+        table.skippedEntries().discardBefore(index + 1);
+        return table;
+    }
+
+    /** The session commands that did not run; null until the group uses sessions. Thread safe. */
+    public @Nullable SkippedEntries skippedEntries() {
+        SessionFilter filter = sessions;
+        return filter == null ? null : filter.table().skippedEntries();
     }
 
     /** The encoded session table at the applied index. Call only while nothing is being applied. */
@@ -409,11 +420,14 @@ public final class ReplicaMachine {
 
     /** Whether {@link #lookup} might have to wait now. Thread safe. */
     public boolean lookupMayBlock(Object query) {
-        return machine.lookupMayBlock(query);
+        return !APPLIED_INDEX_QUERY.equals(query) && machine.lookupMayBlock(query);
     }
 
     /** Answers a query from the present state. */
     public @Nullable Object lookup(Object query) throws Exception {
+        if (APPLIED_INDEX_QUERY.equals(query)) {
+            return appliedIndex;
+        }
         users.incrementAndGet();
         try {
             return machine.lookup(query);

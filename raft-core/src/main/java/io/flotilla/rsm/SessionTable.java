@@ -83,6 +83,8 @@ public final class SessionTable {
     private @Nullable Session recent;
 
     private final int maxSessions;
+    /** Local to this replica, and not part of the encoding. */
+    private final SkippedEntries skipped = new SkippedEntries(1);
 
     /** @throws IllegalArgumentException if {@code encoded} does not consist of whole sessions */
     public SessionTable(byte[] encoded) {
@@ -128,7 +130,19 @@ public final class SessionTable {
         }
     }
 
+    SkippedEntries skippedEntries() {
+        return skipped;
+    }
+
     Verdict apply(long index, byte[] bytes, int offset, int length) {
+        Verdict verdict = applyOperation(index, bytes, offset, length);
+        if (verdict == Verdict.DUPLICATE || verdict == Verdict.EXPIRED) {
+            skipped.add(index, index);
+        }
+        return verdict;
+    }
+
+    private Verdict applyOperation(long index, byte[] bytes, int offset, int length) {
         byte operation = SessionEntry.operation(bytes, offset, length);
         if (operation == SessionEntry.OPEN) {
             if (sessions.size() >= maxSessions) {

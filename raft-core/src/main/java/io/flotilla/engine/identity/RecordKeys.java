@@ -81,12 +81,18 @@ public final class RecordKeys {
                 quarantineKey(groupId),
                 settingsKey(groupId),
                 sessionsKey(groupId),
+                retainedLogKey(groupId),
                 initialStoresKey(groupId));
     }
 
     /** Key of a replica's session checkpoint. */
     public static String sessionsKey(long groupId) {
         return "sessions/" + groupId;
+    }
+
+    /** Key of the record that describes the log behind a replica's snapshot. */
+    public static String retainedLogKey(long groupId) {
+        return "retained/" + groupId;
     }
 
     /** Key of a replica's record in {@link InitialStores}. */

@@ -35,6 +35,7 @@ import io.flotilla.host.RequestIntake;
 import io.flotilla.host.placement.HostPlacement;
 import io.flotilla.host.placement.MetadataMachine;
 import io.flotilla.host.placement.PlacementContext;
+import io.flotilla.host.subscription.HostSubscriptions;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -78,6 +79,7 @@ public final class HostAssembly {
     private final NodeHostConfig config;
     private final DirectoryGuard.Guarded directory;
     private final LogDb store;
+    private final HostSubscriptions subscriptions;
     private final List<AgentRunner.Running> agents = new ArrayList<>();
     private final CountDownLatch closed = new CountDownLatch(1);
     /** The thread that runs the shutdown; null until {@link #close} is called. */
@@ -116,7 +118,8 @@ public final class HostAssembly {
                     calls,
                     inactiveMembers,
                     new ConsistencyChecks(engine, requests, calls, hostCalls));
-            this.reads = new HostReads(requests, calls, store);
+            this.subscriptions = new HostSubscriptions(engine, replicas, requests, calls, hostCalls, store);
+            this.reads = new HostReads(requests, calls, store, subscriptions);
             this.status = new HostStatus(
                     config.hostId(), engine, transport, lifecycle, joins, replicas, this::placementProblems);
             events.connect(engine, catalog, lifecycle, joins, new GroupCallServer(requests), hostCalls);
@@ -254,6 +257,7 @@ public final class HostAssembly {
         boolean interrupted = Thread.interrupted();
         try {
             agents.forEach(agent -> agent.stop(AGENT_STOP_MS));
+            subscriptions.close(AGENT_STOP_MS);
             List<Runnable> closing = new ArrayList<>();
             for (ReplicaHandle handle : replicas.all()) {
                 handle.machine().stopSaving();

@@ -1,0 +1,163 @@
+package io.flotilla.host.subscription;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.HostCalls;
+import io.flotilla.LogEntry;
+import io.flotilla.Outcome;
+import io.flotilla.codec.LogFetch;
+import io.flotilla.engine.Engine;
+import io.flotilla.host.Futures;
+import io.flotilla.host.GroupCalls;
+import io.flotilla.host.HostReads;
+import io.flotilla.host.ReplicaRegistry;
+import io.flotilla.host.RequestIntake;
+import io.flotilla.request.ReadRequest;
+import io.flotilla.request.Request;
+import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.spi.LogDb;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts and ends the subscriptions of a host, and answers the calls of other hosts' subscriptions. Thread safe. */
+public final class HostSubscriptions implements HostReads.Subscriptions {
+    private static final Logger LOG = LoggerFactory.getLogger(HostSubscriptions.class);
+    /** Request: i64 group id, i64 timeout in nanoseconds. Response: i64 index. Big endian. */
+    private static final String NEXT_INDEX_SERVICE = "flotilla.log.next-index";
+
+    private static final int MAX_REMOTE_FETCHES = 1 << 17;
+
+    private final SubscriptionContext host;
+    private final Semaphore remoteFetches = new Semaphore(MAX_REMOTE_FETCHES);
+    /** Guarded by itself, which also guards {@link #closed}. */
+    private final Set<LogSubscription> open = new LinkedHashSet<>();
+
+    private boolean closed;
+
+    public HostSubscriptions(
+            Engine engine,
+            ReplicaRegistry replicas,
+            RequestIntake requests,
+            GroupCalls calls,
+            HostCalls hostCalls,
+            LogDb store) {
+        FetchLoop loop = new FetchLoop(engine);
+        this.host = new SubscriptionContext(
+                engine,
+                replicas,
+                requests,
+                calls,
+                hostCalls,
+                loop,
+                new LogServer(loop, requests, store),
+                new SubscriberThreads(engine));
+        hostCalls.register(LogFetch.SERVICE, this::serveFetch);
+        hostCalls.register(NEXT_INDEX_SERVICE, this::serveNextIndex);
+    }
+
+    @Override
+    public Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex) {
+        if (fromIndex < 1) {
+            throw new FlotillaException.InvalidRequest("fromIndex must be at least 1, not " + fromIndex);
+        }
+        return subscriber -> start(new LogSubscription(host, groupId, fromIndex, subscriber, this::onEnded));
+    }
+
+    private void start(LogSubscription subscription) {
+        boolean accepted;
+        synchronized (open) {
+            accepted = !closed && open.add(subscription);
+        }
+        if (!accepted) {
+            subscription.fail(closedError());
+        }
+        subscription.start();
+    }
+
+    private void onEnded(LogSubscription subscription) {
+        synchronized (open) {
+            open.remove(subscription);
+        }
+    }
+
+    private CompletableFuture<byte[]> serveFetch(byte[] bytes) {
+        LogFetch request = LogFetch.decode(bytes);
+        if (host.loop().isStopped()) {
+            throw closedError();
+        }
+        if (!remoteFetches.tryAcquire()) {
+            throw new FlotillaException.Busy(
+                    "host " + host.hostId() + " already serves " + MAX_REMOTE_FETCHES + " remote subscriptions");
+        }
+        return CompletableFuture.completedFuture(request)
+                .thenComposeAsync(host.server()::fetch, host.loop()::execute)
+                .whenComplete((batch, cause) -> remoteFetches.release())
+                .thenApply(LogFetch.Batch::encode);
+    }
+
+    @Override
+    public CompletableFuture<Long> nextIndex(long groupId, Duration timeout) {
+        if (host.requests().hasData(groupId)) {
+            return localNextIndex(groupId, timeout);
+        }
+        long deadlineNs = host.engine().clock().nanoTime() + Request.timeoutNs(timeout);
+        return Futures.then(host.calls().findLeader(groupId, timeout), leader -> {
+            long remainingNs = deadlineNs - host.engine().clock().nanoTime();
+            byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
+                    .putLong(groupId)
+                    .putLong(remainingNs)
+                    .array();
+            return host.call(leader.hostId(), NEXT_INDEX_SERVICE, request, Duration.ofNanos(remainingNs))
+                    .thenApply(response -> ByteBuffer.wrap(response).getLong());
+        });
+    }
+
+    private CompletableFuture<Long> localNextIndex(long groupId, Duration timeout) {
+        return Futures.<@Nullable Object, Long>map(
+                host.calls().read(groupId, ReplicaMachine.APPLIED_INDEX_QUERY, ReadRequest.READ_INDEX, timeout),
+                applied -> (Long) Objects.requireNonNull(applied) + 1);
+    }
+
+    private CompletableFuture<byte[]> serveNextIndex(byte[] request) {
+        ByteBuffer in = ByteBuffer.wrap(request);
+        long groupId = in.getLong();
+        if (!host.requests().hasData(groupId)) {
+            throw new FlotillaException.NoLeader(groupId);
+        }
+        return localNextIndex(groupId, Duration.ofNanos(in.getLong()))
+                .thenApply(
+                        index -> ByteBuffer.allocate(Long.BYTES).putLong(index).array());
+    }
+
+    /** Fails all subscriptions. Waits up to {@code timeoutMs} for a log read, and as long for the subscribers. */
+    public void close(long timeoutMs) {
+        List<LogSubscription> remaining;
+        synchronized (open) {
+            closed = true;
+            remaining = List.copyOf(open);
+        }
+        FlotillaException cause = closedError();
+        remaining.forEach(subscription -> subscription.fail(cause));
+        if (host.loop().stop(timeoutMs)) {
+            host.server().close(cause);
+        }
+        try {
+            host.engine().await(host.threads().close(), Duration.ofMillis(timeoutMs));
+        } catch (FlotillaException.DeadlineExceeded e) {
+            LOG.warn("a subscriber is still busy; its subscription ends when it returns");
+        }
+    }
+
+    private FlotillaException closedError() {
+        return new FlotillaException.Stopped(Outcome.NOT_APPLIED, "host " + host.hostId() + " is closed");
+    }
+}

@@ -1,0 +1,244 @@
+package io.flotilla.host.subscription;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.LogEntry;
+import io.flotilla.Outcome;
+import io.flotilla.codec.LogFetch;
+import io.flotilla.model.Member;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.replica.ReplicaHandle;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one subscription's position, and finds a replica that has its next commands. Any full replica will do, because
+ * all execute the same commands. Owned by the {@link FetchLoop}.
+ *
+ * <p>A round tries the local replica, and then each other member. When all have failed, the fetcher reads the membership
+ * and tries the new members. It then gives up, or starts another round after a pause.
+ */
+final class LogFetcher {
+    private static final Logger LOG = LoggerFactory.getLogger(LogFetcher.class);
+    private static final int LONG_POLL_MS = 5_000;
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+    private static final long FIRST_PAUSE_MS = 100;
+    /** The pause doubles this many times. After that, an unreachable member no longer postpones LogCompacted. */
+    private static final int BACKOFF_ROUNDS = 5;
+
+    private final SubscriptionContext host;
+    private final long groupId;
+    private final Consumer<List<LogEntry>> onCommands;
+    private final Consumer<FlotillaException> onError;
+    /** The hosts that have failed in this round. */
+    private final Map<String, FlotillaException> failures = new TreeMap<>();
+
+    private long nextIndex;
+    /** The incarnation of the group; 0 until the first batch. */
+    private long groupUid;
+    /** The hosts of the full replicas, as last known; empty until the group has been found. */
+    private List<String> members = List.of();
+    /** The other host that answered last; null if it has failed since, or the local replica is used. */
+    private @Nullable String remoteHost;
+    /** Limits a round to one redirect, because two stale replicas may name each other as the leader. */
+    private boolean redirected;
+
+    private int failedRounds;
+    private @Nullable CompletableFuture<LogFetch.Batch> localFetch;
+    private boolean cancelled;
+
+    LogFetcher(
+            SubscriptionContext host,
+            long groupId,
+            long fromIndex,
+            Consumer<List<LogEntry>> onCommands,
+            Consumer<FlotillaException> onError) {
+        this.host = host;
+        this.groupId = groupId;
+        this.nextIndex = fromIndex;
+        this.onCommands = onCommands;
+        this.onError = onError;
+    }
+
+    /** Fetches until there is at least one command or a permanent error, and then calls one of the callbacks. */
+    void fetch() {
+        if (cancelled) {
+            return;
+        }
+        ReplicaHandle local = host.replicas().get(groupId);
+        if (members.isEmpty() && local != null) {
+            members = fullReplicaHosts(local.membership());
+        }
+        boolean caughtUp =
+                local != null && !local.isWitness() && local.machine().appliedIndex() >= nextIndex - 1;
+        if (!failures.containsKey(host.hostId()) && (remoteHost == null || caughtUp)) {
+            fetchFrom(host.hostId(), LogFetch.NO_TIMEOUT);
+        } else if (remoteHost != null) {
+            fetchFrom(remoteHost, LONG_POLL_MS);
+        } else {
+            // The first fetch from a host does not wait for entries, so that an unresponsive host costs little time.
+            untriedMember().ifPresentOrElse(member -> fetchFrom(member, 0), this::readMembership);
+        }
+    }
+
+    void cancel() {
+        cancelled = true;
+        if (localFetch != null) {
+            localFetch.cancel(false);
+        }
+    }
+
+    private Optional<String> untriedMember() {
+        return members.stream().filter(member -> !failures.containsKey(member)).findFirst();
+    }
+
+    private void fetchFrom(String source, int waitMs) {
+        LogFetch request = new LogFetch(groupId, nextIndex, waitMs);
+        CompletableFuture<LogFetch.Batch> result;
+        if (source.equals(host.hostId())) {
+            result = host.server().fetch(request);
+            localFetch = result;
+        } else {
+            result = host.call(source, LogFetch.SERVICE, request.encode(), CALL_TIMEOUT.plusMillis(waitMs))
+                    .thenApply(request::decodeBatch);
+        }
+        host.loop().whenComplete(result, batch -> onBatch(source, batch, waitMs), cause -> onFailure(source, cause));
+    }
+
+    private void onBatch(String source, LogFetch.Batch batch, int waitMs) {
+        localFetch = null;
+        if (groupUid != 0 && batch.groupUid() != groupUid) {
+            onError.accept(new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    "host " + source + " has another group with id " + groupId + "; subscribe again",
+                    null));
+        } else if (batch.compacted()) {
+            onFailure(source, new FlotillaException.LogCompacted(groupId, nextIndex, batch.nextIndex()));
+        } else if (batch.nextIndex() == nextIndex && batch.leaderHost().isEmpty()) {
+            onFailure(source, new FlotillaException.NoLeader(groupId));
+        } else {
+            advance(source, batch, waitMs);
+        }
+    }
+
+    private void advance(String source, LogFetch.Batch batch, int waitMs) {
+        boolean atEnd = batch.nextIndex() == nextIndex;
+        groupUid = batch.groupUid();
+        nextIndex = batch.nextIndex();
+        remoteHost = source.equals(host.hostId()) ? null : source;
+        if (!atEnd || waitMs > 0) {
+            failedRounds = 0;
+            resetRound();
+        }
+        String leader = batch.leaderHost();
+        if (!batch.commands().isEmpty()) {
+            onCommands.accept(batch.commands());
+        } else if (atEnd && !redirected && !leader.equals(source) && !failures.containsKey(leader)) {
+            // A follower that has nothing new may be lagging.
+            redirected = true;
+            fetchFrom(leader, 0);
+        } else {
+            fetch();
+        }
+    }
+
+    private void resetRound() {
+        failures.clear();
+        redirected = false;
+    }
+
+    private void onFailure(String source, FlotillaException cause) {
+        if (cause instanceof FlotillaException.GroupDestroyed) {
+            onError.accept(cause);
+            return;
+        }
+        failures.put(source, cause);
+        remoteHost = source.equals(remoteHost) ? null : remoteHost;
+        fetch();
+    }
+
+    private void readMembership() {
+        host.loop()
+                .whenComplete(
+                        host.calls().membershipOnLeader(groupId, CALL_TIMEOUT),
+                        this::onMembership,
+                        this::onMembershipFailure);
+    }
+
+    private void onMembership(MembershipEntry entry) {
+        members = fullReplicaHosts(entry.membership());
+        if (untriedMember().isPresent()) {
+            fetch();
+        } else {
+            endRound();
+        }
+    }
+
+    private static List<String> fullReplicaHosts(Membership membership) {
+        return membership.members().values().stream()
+                .filter(member -> !member.witness())
+                .map(Member::hostId)
+                .toList();
+    }
+
+    private void onMembershipFailure(FlotillaException cause) {
+        boolean permanent = cause instanceof FlotillaException.GroupDestroyed
+                || cause instanceof FlotillaException.Unsupported
+                || (cause instanceof FlotillaException.UnknownGroup && members.isEmpty())
+                || (cause instanceof FlotillaException.Unavailable
+                        && !host.requests().canRoute(groupId));
+        if (permanent) {
+            onError.accept(cause);
+        } else {
+            endRound();
+        }
+    }
+
+    private void endRound() {
+        FlotillaException permanent = permanentFailure();
+        if (permanent != null) {
+            onError.accept(permanent);
+            return;
+        }
+        if (failedRounds == BACKOFF_ROUNDS) {
+            LOG.warn(
+                    "a subscription cannot read entry {} of group {}, and keeps trying: {}",
+                    nextIndex,
+                    groupId,
+                    failures);
+        }
+        resetRound();
+        host.loop().schedule(FIRST_PAUSE_MS << Math.min(failedRounds++, BACKOFF_ROUNDS), this::fetch);
+    }
+
+    /** The error that ends the subscription after a failed round; null if another round may succeed. */
+    private @Nullable FlotillaException permanentFailure() {
+        FlotillaException.LogCompacted longestLog = null;
+        FlotillaException unsupported = null;
+        boolean anyTransient = false;
+        for (String member : members) {
+            FlotillaException failure = failures.get(member);
+            if (failure instanceof FlotillaException.LogCompacted compacted) {
+                if (longestLog == null || compacted.firstIndex() < longestLog.firstIndex()) {
+                    longestLog = compacted;
+                }
+            } else if (failure instanceof FlotillaException.Unsupported) {
+                unsupported = failure;
+            } else {
+                anyTransient = true;
+            }
+        }
+        if (anyTransient) {
+            return failedRounds < BACKOFF_ROUNDS ? null : longestLog;
+        }
+        return longestLog != null ? longestLog : unsupported;
+    }
+}

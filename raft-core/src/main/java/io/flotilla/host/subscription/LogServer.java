@@ -1,0 +1,129 @@
+package io.flotilla.host.subscription;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.LogFetch;
+import io.flotilla.host.RequestIntake;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.spi.LogDb;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves fetches from this host's replicas, for local and remote subscriptions. A fetch at the end of the log waits
+ * until the replica applies more. The replica gets no request, so it can sleep. Owned by the {@link FetchLoop}.
+ */
+final class LogServer {
+    /** A replica counts as having subscriptions for this long after its last fetch has ended. */
+    private static final long LINGER_MS = 2_000;
+
+    private final FetchLoop loop;
+    private final RequestIntake requests;
+    private final CommandReader reader;
+    private final Map<ReplicaHandle, Watch> watches = new LinkedHashMap<>();
+
+    LogServer(FetchLoop loop, RequestIntake requests, LogDb store) {
+        this.loop = loop;
+        this.requests = requests;
+        this.reader = new CommandReader(store);
+    }
+
+    /** Starts a fetch. It fails if this host has no active full replica. Cancel the future only on the loop. */
+    CompletableFuture<LogFetch.Batch> fetch(LogFetch request) {
+        try {
+            return watches.computeIfAbsent(requireActiveReplica(request.groupId()), Watch::new)
+                    .add(request);
+        } catch (FlotillaException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private ReplicaHandle requireActiveReplica(long groupId) {
+        ReplicaHandle replica = requests.requireFullReplica(groupId);
+        if (!replica.status().isActive()) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED, replica.key() + " is not active: " + replica.statusText(), null);
+        }
+        return replica;
+    }
+
+    /** Fails the waiting fetches, so that their subscriptions move to other hosts. The loop must have stopped. */
+    void close(FlotillaException cause) {
+        for (Watch watch : watches.values()) {
+            List.copyOf(watch.waiting).forEach(fetch -> fetch.result.completeExceptionally(cause));
+        }
+    }
+
+    private record PendingFetch(LogFetch request, CompletableFuture<LogFetch.Batch> result) {}
+
+    /** The fetches that wait for one replica. */
+    private final class Watch {
+        private final ReplicaHandle replica;
+        private final Set<PendingFetch> waiting = new LinkedHashSet<>(2);
+        private final AtomicBoolean notified = new AtomicBoolean();
+        private FetchLoop.@Nullable Timer removal;
+
+        Watch(ReplicaHandle replica) {
+            this.replica = replica;
+            replica.setSubscriptionListener(this::onReplicaChanged);
+        }
+
+        /** Called on any thread. */
+        private void onReplicaChanged() {
+            if (!notified.getAndSet(true)) {
+                loop.execute(() -> {
+                    notified.set(false);
+                    List.copyOf(waiting).forEach(fetch -> tryAnswer(fetch, false));
+                });
+            }
+        }
+
+        CompletableFuture<LogFetch.Batch> add(LogFetch request) {
+            PendingFetch fetch = new PendingFetch(request, new CompletableFuture<>());
+            loop.cancel(removal);
+            waiting.add(fetch);
+            FetchLoop.Timer timeout =
+                    request.waitMs() > 0 ? loop.schedule(request.waitMs(), () -> tryAnswer(fetch, true)) : null;
+            var unused = fetch.result.whenComplete((batch, cause) -> {
+                loop.cancel(timeout);
+                remove(fetch);
+            });
+            tryAnswer(fetch, request.waitMs() == 0);
+            return fetch.result;
+        }
+
+        private void remove(PendingFetch fetch) {
+            waiting.remove(fetch);
+            if (waiting.isEmpty()) {
+                removal = loop.schedule(LINGER_MS, () -> {
+                    replica.setSubscriptionListener(null);
+                    watches.remove(replica);
+                });
+            }
+        }
+
+        private void tryAnswer(PendingFetch fetch, boolean timedOut) {
+            LogFetch request = fetch.request;
+            try {
+                boolean replaced = !requireActiveReplica(request.groupId()).equals(replica);
+                // A replica without a leader may be cut off, so a remote subscription should try another.
+                boolean redirect = request.waitMs() != LogFetch.NO_TIMEOUT
+                        && !replica.leader().isKnown();
+                if (replaced) {
+                    fetch.result.completeExceptionally(
+                            new FlotillaException.Stopped(Outcome.NOT_APPLIED, replica.key() + " was restarted"));
+                } else if (timedOut || redirect || replica.machine().appliedIndex() >= request.fromIndex()) {
+                    fetch.result.complete(reader.read(replica, request.fromIndex()));
+                }
+            } catch (FlotillaException e) {
+                fetch.result.completeExceptionally(e);
+            }
+        }
+    }
+}

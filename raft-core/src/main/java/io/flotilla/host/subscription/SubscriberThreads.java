@@ -1,0 +1,195 @@
+package io.flotilla.host.subscription;
+
+import io.flotilla.engine.Engine;
+import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.EngineAgent;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The threads that call subscribers. Subscribers may block, so a supervisor adds a thread whenever the queue stops
+ * moving. Threads start on demand, and exit when they have been idle for a minute. Thread safe: all state is guarded by
+ * {@link #lock}.
+ */
+final class SubscriberThreads {
+    private static final int MAX_THREADS = 256;
+    /** A thread is added if no queued task has started for this long. */
+    private static final long STALL_NS = 10_000_000L;
+
+    private static final long KEEP_ALIVE_NS = 60_000_000_000L;
+
+    private final Engine engine;
+    private final Object lock = new Object();
+    /** Holds at most one task per subscription. */
+    private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
+    /** A stack, so that surplus threads stay idle and exit. */
+    private final ArrayDeque<Worker> idle = new ArrayDeque<>();
+
+    private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
+    private AgentRunner.@Nullable Running supervisor;
+    /** When the supervisor checks the queue next; {@code Long.MAX_VALUE} for never. */
+    private long checkAtNs = Long.MAX_VALUE;
+
+    private boolean movedSinceCheck;
+    private int threadCount;
+    private int nextThreadNumber;
+    private boolean closed;
+
+    SubscriberThreads(Engine engine) {
+        this.engine = engine;
+    }
+
+    /** Queues a task that does not throw. After {@link #close}, runs it on the calling thread. */
+    void execute(Runnable task) {
+        synchronized (lock) {
+            if (!closed) {
+                queue.add(task);
+                assignThread();
+                return;
+            }
+        }
+        task.run();
+    }
+
+    private void assignThread() {
+        if (!idle.isEmpty()) {
+            idle.pop().wake();
+        } else if (threadCount == 0) {
+            addThread();
+        } else if (checkAtNs == Long.MAX_VALUE) {
+            scheduleCheck();
+            supervisor = supervisor == null ? engine.startAgent(new Supervisor()) : supervisor;
+            supervisor.wake();
+        }
+    }
+
+    private void scheduleCheck() {
+        checkAtNs = queue.isEmpty() ? Long.MAX_VALUE : engine.clock().nanoTime() + STALL_NS;
+        movedSinceCheck = false;
+    }
+
+    private void addThread() {
+        Worker worker = new Worker(nextThreadNumber++);
+        worker.running = engine.startAgent(worker);
+        threadCount++;
+        worker.wake();
+    }
+
+    /** Lets the threads exit once the queue is empty. The future completes when all have done so. */
+    CompletableFuture<Boolean> close() {
+        synchronized (lock) {
+            closed = true;
+            while (!idle.isEmpty()) {
+                idle.pop().wake();
+            }
+            terminateIfDone();
+        }
+        return terminated;
+    }
+
+    private void terminateIfDone() {
+        if (closed && queue.isEmpty() && supervisor != null) {
+            supervisor.stop(0);
+            supervisor = null;
+        }
+        if (closed && threadCount == 0) {
+            terminated.complete(true);
+        }
+    }
+
+    private final class Supervisor implements EngineAgent {
+        @Override
+        public int doWork() {
+            synchronized (lock) {
+                if (engine.clock().nanoTime() >= checkAtNs) {
+                    if (!queue.isEmpty() && !movedSinceCheck && threadCount < MAX_THREADS) {
+                        addThread();
+                    }
+                    scheduleCheck();
+                }
+                return 0;
+            }
+        }
+
+        @Override
+        public long nextDeadlineNs() {
+            synchronized (lock) {
+                return checkAtNs;
+            }
+        }
+
+        @Override
+        public String roleName() {
+            return "subscriber-supervisor";
+        }
+    }
+
+    private final class Worker implements EngineAgent {
+        private final int number;
+        private AgentRunner.@Nullable Running running;
+        /** When this thread exits; {@code Long.MAX_VALUE} unless it is in {@link #idle}. */
+        private long exitAtNs = Long.MAX_VALUE;
+
+        Worker(int number) {
+            this.number = number;
+        }
+
+        void wake() {
+            exitAtNs = Long.MAX_VALUE;
+            Objects.requireNonNull(running).wake();
+        }
+
+        @Override
+        public int doWork() {
+            Runnable task;
+            synchronized (lock) {
+                task = takeTask();
+            }
+            if (task == null) {
+                return 0;
+            }
+            task.run();
+            // An interrupt flag that one subscriber has set must not reach the next.
+            Thread.interrupted();
+            return 1;
+        }
+
+        private @Nullable Runnable takeTask() {
+            if (exitAtNs != Long.MAX_VALUE) {
+                if (engine.clock().nanoTime() >= exitAtNs) {
+                    idle.remove(this);
+                    exit();
+                }
+            } else if (!queue.isEmpty()) {
+                movedSinceCheck = true;
+                return queue.remove();
+            } else if (closed) {
+                exit();
+            } else {
+                exitAtNs = engine.clock().nanoTime() + KEEP_ALIVE_NS;
+                idle.push(this);
+            }
+            return null;
+        }
+
+        private void exit() {
+            threadCount--;
+            Objects.requireNonNull(running).stop(0);
+            terminateIfDone();
+        }
+
+        @Override
+        public long nextDeadlineNs() {
+            synchronized (lock) {
+                return exitAtNs;
+            }
+        }
+
+        @Override
+        public String roleName() {
+            return "subscriber-" + number;
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package io.flotilla.host.subscription;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.HostCalls;
+import io.flotilla.codec.Handshake;
+import io.flotilla.engine.Engine;
+import io.flotilla.host.GroupCalls;
+import io.flotilla.host.ReplicaRegistry;
+import io.flotilla.host.RequestIntake;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** The parts of a host that its subscriptions share. */
+record SubscriptionContext(
+        Engine engine,
+        ReplicaRegistry replicas,
+        RequestIntake requests,
+        GroupCalls calls,
+        HostCalls hostCalls,
+        FetchLoop loop,
+        LogServer server,
+        SubscriberThreads threads) {
+    String hostId() {
+        return engine.identity().hostId();
+    }
+
+    /** Makes a host call. Fails with {@code Unsupported} if that host's release has no subscriptions. */
+    CompletableFuture<byte[]> call(String host, String service, byte[] request, Duration timeout) {
+        if (engine.incarnations().lacksFeature(host, Handshake.SUBSCRIPTIONS)) {
+            return CompletableFuture.failedFuture(new FlotillaException.Unsupported(
+                    "host " + host + " runs a release without subscriptions; upgrade it first"));
+        }
+        return hostCalls.call(host, service, request, timeout);
+    }
+}

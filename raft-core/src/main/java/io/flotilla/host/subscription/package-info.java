@@ -1,0 +1,12 @@
+/**
+ * Implements {@link io.flotilla.Reads#subscribe}. Internal.
+ *
+ * <pre>
+ * LogSubscription ──▶ LogFetcher ── directly, or by a host call ──▶ LogServer ──▶ CommandReader
+ * SubscriberThreads   FetchLoop                                     FetchLoop of the replica's host
+ * </pre>
+ */
+@NullMarked
+package io.flotilla.host.subscription;
+
+import org.jspecify.annotations.NullMarked;
