@@ -65,6 +65,7 @@ public enum Invariant {
     GROUP_TIME("group time never goes back or runs fast, and every timer fires without a request"),
     LEADER_TASKS(
             "leader callbacks alternate at the right log positions, and a fenced command is applied only in its term"),
+    SUBSCRIPTIONS("a subscriber gets exactly the executed commands, in order and on demand, or a justified error"),
 
     // a fleet of hosts
     ELECTABLE("after any membership change, a full voter with a restored state machine can win an election"),

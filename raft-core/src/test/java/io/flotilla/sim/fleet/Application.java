@@ -49,6 +49,7 @@ final class Application implements ReplicaResolver {
         FleetSettings settings = cluster.settings;
         int multiple = 1 + (int) ((defaults.groupId() + host.number) % settings.electionSpread());
         return defaults.withElectionTimeoutMs(settings.electionMs() * multiple)
+                .withRetainLogBytes(settings.retainLogBytes())
                 .withSnapshotAfter(settings.snapshotEntries(), defaults.snapshotAfterBytes());
     }
 

@@ -22,6 +22,8 @@ final class Clients {
     /** A session, which is valid as long as the process that opened it. */
     private record OpenSession(FleetHost host, long process, Session session) {}
 
+    final Subscribers subscribers;
+
     private final Cluster cluster;
     private final Calls calls;
     private final Map<Long, List<OpenSession>> sessions = new TreeMap<>();
@@ -31,6 +33,7 @@ final class Clients {
     Clients(Cluster cluster, Calls calls) {
         this.cluster = cluster;
         this.calls = calls;
+        this.subscribers = new Subscribers(cluster, calls);
         this.usesSessions = cluster.numbers.chance(50) || cluster.settings.largeResults();
     }
 
@@ -47,6 +50,7 @@ final class Clients {
     private void request(GroupModel group) {
         FleetHost host = cluster.pick(cluster.hosts);
         long timeoutMs = cluster.numbers.pick(200, 2000, 5000);
+        subscribers.maybeSubscribe(group, host);
         long dice = cluster.numbers.below(100);
         if (dice < 15 && usesSessions) {
             useSession(group, host, timeoutMs);

@@ -32,6 +32,7 @@ record FleetSettings(
         int electionMs,
         int electionSpread,
         long snapshotEntries,
+        long retainLogBytes,
         int olderPercent,
         boolean largeResults,
         boolean timers) {
@@ -80,6 +81,7 @@ record FleetSettings(
                 electionMs,
                 (int) numbers.pick(1, 1, 3),
                 numbers.pick(5, 30, 1_000_000),
+                numbers.pick(0, 0, 0, 500, 5_000),
                 (int) numbers.pick(0, 0, 0, 40),
                 largeResults,
                 numbers.chance(40));
@@ -123,7 +125,8 @@ record FleetSettings(
     public String toString() {
         return theme + ", " + shape.get(Setting.HOSTS) + " hosts, " + groups + " groups, placement " + placement
                 + ", balancer " + balancer + ", election timeout " + electionMs + " to " + longestElectionMs()
-                + " ms, snapshots after " + snapshotEntries + " entries, " + olderPercent
+                + " ms, snapshots after " + snapshotEntries + " entries, " + retainLogBytes + " bytes retained, "
+                + olderPercent
                 + " % older hosts, large results " + largeResults + ", timers " + timers + ", " + limits
                 + ", " + engine;
     }

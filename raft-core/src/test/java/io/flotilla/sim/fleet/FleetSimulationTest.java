@@ -60,6 +60,9 @@ class FleetSimulationTest {
                 "slow restore",
                 "snapshot imported",
                 "step worker hung",
+                "subscriber caught up",
+                "subscriber got LogCompacted",
+                "subscriber got SESSION_COMMAND",
                 "time recorded",
                 "timer fired"));
         try (Quiet quiet = new Quiet()) {

@@ -10,7 +10,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The commands of one group in the order in which they were first applied anywhere. The state only grows, so a read is
@@ -23,6 +26,8 @@ final class History {
     private final List<ChainState> states = new ArrayList<>();
     /** By command id: the state after it. */
     private final Map<Long, ChainState> applied = new HashMap<>();
+    /** The ids of the executed commands, without timers. */
+    private final NavigableMap<Long, Long> commandsByIndex = new TreeMap<>();
     /** The commands that failed with {@link Outcome#NOT_APPLIED}. */
     private final Set<Long> refused = new HashSet<>();
 
@@ -40,6 +45,11 @@ final class History {
         return states.get(states.size() - 1);
     }
 
+    /** The index and id of the first command at or after {@code index}; null if there is none. */
+    Map.@Nullable Entry<Long, Long> commandFrom(long index) {
+        return commandsByIndex.ceilingEntry(index);
+    }
+
     void onApplied(FleetHost host, long commandId, ChainState state) {
         if (state.count() == latest().count() + 1) {
             cluster.require(
@@ -55,6 +65,9 @@ final class History {
             checkTime(commandId, state.timeMs());
             states.add(state);
             applied.put(commandId, state);
+            if (commandId > 0) {
+                commandsByIndex.put(state.index(), commandId);
+            }
         }
         requireKnown(state, host + " reaches");
     }

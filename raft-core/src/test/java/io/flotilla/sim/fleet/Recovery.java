@@ -44,6 +44,7 @@ final class Recovery {
             host.runningNode().undrain();
         }
         awaitConvergence();
+        clients.subscribers.awaitDeliveryAndCancel();
         awaitIdle();
         for (GroupModel group : cluster.groups.values()) {
             if (!group.isMetadata() && !group.destroyed && group.copies.isRecoverable()) {
