@@ -135,6 +135,10 @@ class FeatureFormatsTest {
                         0),
                 stored("Features", new StoredRecord.FeaturesRecord("b", 0xf35), 0),
                 stored("Sessions", new StoredRecord.SessionsRecord(9, 8, TAIL), TAIL.length),
+                stored(
+                        "RetainedLog",
+                        new StoredRecord.RetainedLogRecord(2, 7, 3, 9, new long[] {5, 6}, new long[] {9, 400}),
+                        0),
                 new Format(
                         "membership",
                         membership(),

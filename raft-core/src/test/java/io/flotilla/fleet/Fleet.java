@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,8 @@ final class Fleet {
     final Set<String> failingToOpen = new TreeSet<>();
 
     boolean cleanupFails;
+    /** Adjusts the settings of each new replica. */
+    UnaryOperator<GroupConfig> groupSettings = UnaryOperator.identity();
 
     /** By host and group. Replace it before the first group is created. */
     BiFunction<String, Long, StateMachineFactory> machines =
@@ -58,6 +61,11 @@ final class Fleet {
             @Override
             public StateMachineFactory factory(long groupId) {
                 return Fleet.this.factory(host, groupId);
+            }
+
+            @Override
+            public GroupConfig settings(GroupConfig defaults) {
+                return groupSettings.apply(defaults);
             }
 
             @Override
@@ -121,8 +129,9 @@ final class Fleet {
         for (long id = 1; id <= voters; id++) {
             members.put(id, "h" + id);
         }
-        members.forEach((id, host) ->
-                stage.host(host).startReplica(GroupConfig.founding(group, id, members), machines.apply(host, group)));
+        members.forEach((id, host) -> stage.host(host)
+                .startReplica(
+                        groupSettings.apply(GroupConfig.founding(group, id, members)), machines.apply(host, group)));
         await(host(1).transferLeadership(group, 1, TIMEOUT));
         members.values().forEach(host -> await(stage.host(host).ready(group, TIMEOUT)));
         return this;
