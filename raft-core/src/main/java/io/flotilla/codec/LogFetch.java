@@ -43,7 +43,7 @@ public record LogFetch(long groupId, long fromIndex, int waitMs) {
             for (LogEntry entry : commands) {
                 length += COMMAND_HEADER_BYTES + entry.command().length;
             }
-            ByteBuffer out = wrap(new byte[length]);
+            ByteBuffer out = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
             out.putLong(groupUid).putLong(nextIndex).put((byte) (compacted ? 1 : 0));
             out.put((byte) leader.length).put(leader);
             for (LogEntry entry : commands) {
