@@ -88,6 +88,8 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-micrometer</artifactId><version>${project.version}</version></dependency>
       <!-- Agrona: buffers, queues, agents, primitive collections. -->
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
+      <!-- lz4-java: the maintained LZ4 library. Only its bounds-checked pure Java code is loaded. -->
+      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.14.1</version></dependency>
       <!-- slf4j: the logging facade; the user chooses what is behind it. -->
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <!-- lmdbjava: the transactional map that carries the journal. -->

@@ -1,6 +1,7 @@
 package io.flotilla;
 
 import io.flotilla.config.GroupConfig;
+import io.flotilla.model.Compression;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
@@ -85,6 +86,16 @@ public interface Groups {
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
      */
     CompletableFuture<@Nullable Void> setLease(long groupId, Duration lease, Duration timeout);
+
+    /**
+     * Sets the compression of new log entries. The setting is replicated, and {@link Membership#features} shows it. Once
+     * it has been turned on, hosts of older releases cannot join. Thread safe; does not block.
+     *
+     * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
+     */
+    default CompletableFuture<@Nullable Void> setCompression(long groupId, Compression compression, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
 
     /** As {@link #addMember}, for any role. A member cannot change between witness and full replica. */
     CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout);

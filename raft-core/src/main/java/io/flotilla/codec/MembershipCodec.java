@@ -1,6 +1,7 @@
 package io.flotilla.codec;
 
 import io.flotilla.config.Limits;
+import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
@@ -31,6 +32,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  *
  * Version 3 is version 2 with i64 supported features, i32 leaseMs and u8 destroyed after the version,
  * and u8 witness after each member.
+ * With the compression feature bit, u8 codec (0 none, 1 LZ4) follows destroyed.
  * </pre>
  */
 public final class MembershipCodec {
@@ -97,8 +99,7 @@ public final class MembershipCodec {
             Membership membership = switch (version) {
                 case VERSION -> readPlain(reader);
                 case DETAILED_VERSION -> readDetailed(reader, GroupFeatures.NONE);
-                case FEATURES_VERSION ->
-                    readDetailed(reader, new GroupFeatures(reader.readLong(), reader.readInt(), reader.readBoolean()));
+                case FEATURES_VERSION -> readDetailed(reader, readFeatures(reader));
                 default ->
                     throw new BadFrameException(
                             "version must be " + VERSION + " to " + FEATURES_VERSION + ", found " + version);
@@ -148,6 +149,9 @@ public final class MembershipCodec {
             body.appendLong(features.supported());
             body.appendInt(features.leaseMs());
             body.appendByte(features.destroyed() ? 1 : 0);
+            if (features.supports(GroupFeatures.COMPRESSION)) {
+                body.appendByte(features.compression() == Compression.LZ4 ? 1 : 0);
+            }
         }
         body.appendLong(membership.highestReplicaId());
         body.appendByte(membership.members().size());
@@ -243,5 +247,13 @@ public final class MembershipCodec {
             throw new BadFrameException("replica ids must ascend from 1, found " + id + " after " + last);
         }
         return id;
+    }
+
+    private static GroupFeatures readFeatures(PayloadReader reader) throws BadFrameException {
+        long supported = reader.readLong();
+        int leaseMs = reader.readInt();
+        boolean destroyed = reader.readBoolean();
+        boolean lz4 = (supported & GroupFeatures.COMPRESSION) != 0 && reader.readBoolean();
+        return new GroupFeatures(supported, leaseMs, destroyed, lz4 ? Compression.LZ4 : Compression.NONE);
     }
 }

@@ -9,6 +9,7 @@ import io.flotilla.RecordedReplica;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.Engine;
+import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
@@ -146,6 +147,15 @@ public final class HostGroups implements Groups {
                     "a lease must be zero or 1 to " + GroupFeatures.MAX_LEASE_MS + " ms, not " + lease));
         }
         return calls.useFeature(groupId, GroupFeatures.LEASES, (int) lease.toMillis(), timeout);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> setCompression(long groupId, Compression compression, Duration timeout) {
+        int codec = switch (compression) {
+            case NONE -> 0;
+            case LZ4 -> 1;
+        };
+        return calls.useFeature(groupId, GroupFeatures.COMPRESSION, codec, timeout);
     }
 
     @Override

@@ -109,7 +109,8 @@ public final class HostReads implements Reads {
         List<LogEntry> entries = new ArrayList<>();
         EntryCursor cursor = new EntryCursor();
         long bytes = 0;
-        for (EntryBlock block : blocks) {
+        for (EntryBlock stored : blocks) {
+            EntryBlock block = stored.decompress();
             cursor.wrap(block);
             while (cursor.next() && cursor.index() < high) {
                 if (cursor.index() < low) {

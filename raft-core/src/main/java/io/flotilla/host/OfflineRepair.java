@@ -118,7 +118,10 @@ public final class OfflineRepair {
         members.put(replicaId, only);
         return Membership.of(members, new TreeSet<>(), before.highestReplicaId() + PASSED_IDS)
                 .withFeatures(new GroupFeatures(
-                        before.features().supported(), before.features().leaseMs(), false));
+                        before.features().supported(),
+                        before.features().leaseMs(),
+                        false,
+                        before.features().compression()));
     }
 
     public void repair(RepairPlan plan) {

@@ -1,6 +1,7 @@
 package io.flotilla.host;
 
 import io.flotilla.codec.StoredRecord.SessionsRecord;
+import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.rsm.ReplicaMachine;
@@ -51,7 +52,7 @@ public final class SessionRecovery {
                             high,
                             store),
                     Math.max(machine.appliedIndex(), checkpoint.index()));
-        } catch (LogDbException | IllegalArgumentException e) {
+        } catch (LogDbException | CorruptBlockException | IllegalArgumentException e) {
             throw MachineOpener.closeAndCreateError(
                     key, machine, key + " cannot rebuild its sessions: " + e.getMessage());
         }
@@ -66,7 +67,7 @@ public final class SessionRecovery {
                 throw new IllegalArgumentException("the log lacks entry " + next);
             }
             for (EntryBlock block : blocks) {
-                table.replay(block, next, high);
+                table.replay(block.decompress(), next, high);
                 next = block.lastIndex() + 1;
             }
         }

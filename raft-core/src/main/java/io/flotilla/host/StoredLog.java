@@ -32,6 +32,7 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
             if (blocks.isEmpty()) {
                 throw new IOException("the log lacks entry " + next);
             }
+            blocks.forEach(EntryBlock::decompress);
             next = blocks.get(blocks.size() - 1).lastIndex() + 1;
         }
         StoredRecord.SnapshotRecord snapshot = snapshot();

@@ -38,13 +38,15 @@ final class BlockCheck {
         int version = bytes[offset + VERSION_OFFSET];
         check(version == VERSION, "block version must be ", VERSION, version);
         check(bytes[offset + FLAGS_OFFSET] == 0, "block flags must be ", 0, bytes[offset + FLAGS_OFFSET]);
-        check(bytes[offset + CODEC_OFFSET] == 0, "block codec must be ", 0, bytes[offset + CODEC_OFFSET]);
+        int codec = bytes[offset + CODEC_OFFSET];
+        boolean compressed = codec == Lz4Blocks.CODEC;
+        check(codec == 0 || compressed, "block codec must be 0 or ", Lz4Blocks.CODEC, codec);
         check(bytes[offset + RESERVED_OFFSET] == 0, "reserved byte must be ", 0, bytes[offset + RESERVED_OFFSET]);
         int length = intAt(bytes, offset + LENGTH_OFFSET);
         check(length >= HEADER_LENGTH && length <= available, "block length must be within ", available, length);
         int uncompressed = intAt(bytes, offset + UNCOMPRESSED_LENGTH_OFFSET);
         check(
-                uncompressed == length - HEADER_LENGTH,
+                compressed || uncompressed == length - HEADER_LENGTH,
                 "length of entries must be ",
                 length - HEADER_LENGTH,
                 uncompressed);
@@ -55,7 +57,16 @@ final class BlockCheck {
         check(first >= 1 && first <= Long.MAX_VALUE - count, "first index must be at least ", 1, first);
         long term = longAt(bytes, offset + TERM_OFFSET);
         check(term >= 1, "term must be at least ", 1, term);
-        validateEntries(bytes, offset, length, count);
+        if (compressed) {
+            check(length > Lz4Blocks.DATA_OFFSET, "block length must be above ", Lz4Blocks.DATA_OFFSET, length);
+            check(
+                    uncompressed <= Lz4Blocks.MAX_ENTRIES_BYTES,
+                    "uncompressed length must be at most ",
+                    Lz4Blocks.MAX_ENTRIES_BYTES,
+                    uncompressed);
+        } else {
+            validateEntries(bytes, offset, length, count);
+        }
         return length;
     }
 

@@ -11,7 +11,7 @@ import java.util.zip.CRC32C;
  * header (little endian)                      entry
  *   0  u8   version (1)                         0  i32  payload length
  *   1  u8   flags (0)                           4  u8   kind ({@link EntryKind})
- *   2  u8   codec (0 = none)                    5       payload
+ *   2  u8   codec (0 = none, 1 = LZ4)           5       payload
  *   3  u8   reserved (0)
  *   4  i32  length, header included
  *   8  i32  uncompressed length of the entries
@@ -132,7 +132,32 @@ public final class EntryBlock {
 
     /** The {@link EntryKind} shared by all entries of the block. A membership entry always has a block to itself. */
     public byte kind() {
-        return bytes[offset + HEADER_LENGTH + ENTRY_KIND_OFFSET];
+        return bytes[offset + HEADER_LENGTH + (isCompressed() ? 0 : ENTRY_KIND_OFFSET)];
+    }
+
+    /** Whether the entries are stored compressed. */
+    public boolean isCompressed() {
+        return bytes[offset + CODEC_OFFSET] != 0;
+    }
+
+    /** Length of the block in bytes once it is decompressed, header included. */
+    public int uncompressedLength() {
+        return HEADER_LENGTH + BlockCheck.intAt(bytes, offset + UNCOMPRESSED_LENGTH_OFFSET);
+    }
+
+    /** Returns a copy compressed with LZ4, or this block if it is small or would shrink by less than an eighth. */
+    public EntryBlock compress(long groupUid) {
+        return isCompressed() ? this : Lz4Blocks.compress(this, groupUid);
+    }
+
+    /**
+     * Returns an uncompressed copy, or this block if it is not compressed. The copy has no checksum, so it must not be
+     * stored or sent.
+     *
+     * @throws CorruptBlockException if the compressed entries are malformed, which {@link #parse} does not check
+     */
+    public EntryBlock decompress() {
+        return isCompressed() ? Lz4Blocks.decompress(this) : this;
     }
 
     /** True if {@code index} lies in the block. */
@@ -152,6 +177,9 @@ public final class EntryBlock {
         }
         if (low == firstIndex && high == lastIndex() + 1) {
             return this;
+        }
+        if (isCompressed()) {
+            return decompress().slice(low, high, groupUid).compress(groupUid);
         }
         EntryCursor cursor = new EntryCursor();
         cursor.wrap(this);

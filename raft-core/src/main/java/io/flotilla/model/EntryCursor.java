@@ -18,8 +18,11 @@ public final class EntryCursor {
     private int payloadLength;
     private byte kind;
 
-    /** Positions the cursor before the first entry of {@code block}. */
+    /** Positions the cursor before the first entry of {@code block}; see {@link EntryBlock#decompress}. */
     public void wrap(EntryBlock block) {
+        if (block.isCompressed()) {
+            throw new IllegalArgumentException(block + " is compressed; decompress it first");
+        }
         buffer.wrap(block.bytes());
         position = block.offset() + EntryBlock.HEADER_LENGTH;
         end = block.offset() + block.length();

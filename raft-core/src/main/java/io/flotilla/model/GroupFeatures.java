@@ -8,8 +8,9 @@ package io.flotilla.model;
  *     them; from then on a host without them cannot join
  * @param leaseMs the duration of the leader lease in milliseconds; 0 if lease reads are off
  * @param destroyed whether this is the group's last membership: once it is committed, all replicas are deleted
+ * @param compression how the leader compresses new entries
  */
-public record GroupFeatures(long supported, int leaseMs, boolean destroyed) {
+public record GroupFeatures(long supported, int leaseMs, boolean destroyed, Compression compression) {
     /** Feature bit: client sessions. Hosts announce the same bits in their handshake. */
     public static final long SESSIONS = 1L << 8;
     /** Feature bit: leader leases. */
@@ -20,6 +21,8 @@ public record GroupFeatures(long supported, int leaseMs, boolean destroyed) {
     public static final long DESTROY = 1L << 11;
     /** Feature bit: group time and timers. It is recorded only for groups that use them. */
     public static final long TIME = 1L << 14;
+    /** Feature bit: compression. It is recorded only for groups that use it. */
+    public static final long COMPRESSION = 1L << 15;
     /** The longest lease. An election can be delayed by this long. */
     public static final int MAX_LEASE_MS = 60_000;
     /** The state of a group that has used no optional feature. */
@@ -32,9 +35,14 @@ public record GroupFeatures(long supported, int leaseMs, boolean destroyed) {
         }
     }
 
+    /** Creates the state of a group without compression. */
+    public GroupFeatures(long supported, int leaseMs, boolean destroyed) {
+        this(supported, leaseMs, destroyed, Compression.NONE);
+    }
+
     /** Returns the feature bits of this release. */
     public static long known() {
-        return SESSIONS | LEASES | WITNESSES | DESTROY | TIME;
+        return SESSIONS | LEASES | WITNESSES | DESTROY | TIME | COMPRESSION;
     }
 
     /** Returns whether every member is recorded to support all of {@code bits}. */

@@ -240,7 +240,7 @@ final class ApplyFeed {
         while (count < blocks.size()
                 && taskBytes < MAX_TASK_BYTES
                 && blocks.get(count).firstIndex() < high) {
-            taskBytes += blocks.get(count++).length();
+            taskBytes += blocks.get(count++).uncompressedLength();
         }
         if (count < blocks.size()) {
             blocks.subList(count, blocks.size()).clear();
@@ -255,7 +255,7 @@ final class ApplyFeed {
             applied = done.high - 1;
             for (int i = 0; i < done.blocks.size(); i++) {
                 EntryBlock block = done.blocks.get(i);
-                appliedBytes += block.lastIndex() <= applied ? block.length() : 0;
+                appliedBytes += block.lastIndex() <= applied ? block.uncompressedLength() : 0;
             }
         } else if (done.syncOnly) {
             if (done.checkpoint != null && replica.failure() == null) {

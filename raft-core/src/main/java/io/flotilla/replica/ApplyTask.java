@@ -85,7 +85,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
                 machine.notifyLeadership(leaderEvent.term(), leaderEvent.started());
             } else if (low < high) {
                 long startNs = metrics.now();
-                machine.apply(blocks, low, high, batches.isEmpty() ? null : this);
+                machine.apply(decompressedBlocks(), low, high, batches.isEmpty() ? null : this);
                 metrics.recordSince(HostMetrics.Sample.APPLY_NS, startNs);
                 metrics.record(HostMetrics.Sample.APPLY_ENTRIES, high - low);
             }
@@ -98,6 +98,15 @@ public final class ApplyTask implements ReplicaMachine.Results {
                 lookups.get(i).run();
             }
         }
+    }
+
+    private List<EntryBlock> decompressedBlocks() {
+        for (int i = 0; i < blocks.size(); i++) {
+            if (blocks.get(i).isCompressed()) {
+                return blocks.stream().map(EntryBlock::decompress).toList();
+            }
+        }
+        return blocks;
     }
 
     private void sync() throws Exception {

@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;
@@ -27,9 +28,16 @@ final class FeatureChange {
         GroupFeatures current = membership.features();
         int leaseMs = feature == GroupFeatures.LEASES ? request.use().leaseMs() : current.leaseMs();
         boolean destroy = feature == GroupFeatures.DESTROY;
+        Compression compression = current.compression();
+        if (feature == GroupFeatures.COMPRESSION) {
+            compression = request.use().leaseMs() == 0 ? Compression.NONE : Compression.LZ4;
+        }
         if (!destroy
+                && compression == current.compression()
                 && leaseMs == current.leaseMs()
-                && (current.supports(feature) || feature == GroupFeatures.LEASES)) {
+                && (current.supports(feature)
+                        || feature == GroupFeatures.LEASES
+                        || feature == GroupFeatures.COMPRESSION)) {
             services.runCallback(() -> request.answer(null));
             return true;
         }
@@ -46,7 +54,11 @@ final class FeatureChange {
             return true;
         }
         raft.step(
-                new LocalInput.SetFeatures(new GroupFeatures(commonFeatures(membership, services), leaseMs, destroy)),
+                new LocalInput.SetFeatures(new GroupFeatures(
+                        commonFeatures(membership, services) | (feature & GroupFeatures.COMPRESSION),
+                        leaseMs,
+                        destroy,
+                        compression)),
                 nowNs);
         return false;
     }
@@ -64,14 +76,16 @@ final class FeatureChange {
     }
 
     /**
-     * The feature bits that every member supports. Group time is omitted until it is used, so that hosts of release 0.3
+     * The feature bits that every member supports. Group time and compression are omitted until used, so that hosts of release 0.3
      * can still join.
      */
     static long commonFeatures(Membership membership, ReplicaServices services) {
         return membership.features().supported()
                 | invitedHosts(membership).stream()
                         .mapToLong(services::featuresOf)
-                        .reduce(GroupFeatures.known() & ~GroupFeatures.TIME, (a, b) -> a & b);
+                        .reduce(
+                                GroupFeatures.known() & ~GroupFeatures.TIME & ~GroupFeatures.COMPRESSION,
+                                (a, b) -> a & b);
     }
 
     /**
@@ -90,6 +104,8 @@ final class FeatureChange {
             return "sessions";
         } else if (feature == GroupFeatures.LEASES) {
             return "leases";
+        } else if (feature == GroupFeatures.COMPRESSION) {
+            return "compression";
         } else if (feature == GroupFeatures.TIME) {
             return "group time";
         }

@@ -161,8 +161,11 @@ public final class GroupClock {
         if (refusal == null && raft.canPropose()) {
             long bits = FeatureChange.commonFeatures(membership, services) | GroupFeatures.TIME;
             raft.step(
-                    new LocalInput.SetFeatures(
-                            new GroupFeatures(bits, membership.features().leaseMs(), false)),
+                    new LocalInput.SetFeatures(new GroupFeatures(
+                            bits,
+                            membership.features().leaseMs(),
+                            false,
+                            membership.features().compression())),
                     protocolNowNs);
         }
     }

@@ -148,7 +148,8 @@ final class PendingChange {
             base = base.withFeatures(new GroupFeatures(
                     FeatureChange.commonFeatures(base, services),
                     base.features().leaseMs(),
-                    false));
+                    false,
+                    base.features().compression()));
         }
         FlotillaException refusal = refusal(base, target);
         if (refusal != null) {

@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.HostMetrics;
 import io.flotilla.config.Limits;
+import io.flotilla.model.Compression;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.LocalInput;
@@ -45,6 +46,9 @@ public final class ProposalBatcher {
                     ? running.nextBlock(kind, payloads)
                     : EntryBlockBuilder.of(kind, payloads, batch.firstIndex(), batch.term(), groupUid);
             payloads.clear();
+            if (raft.membership().features().compression() == Compression.LZ4) {
+                block = block.compress(groupUid);
+            }
             pending.onAppended(batch);
             batch.setMeasuredNs(metrics.now());
             metrics.record(

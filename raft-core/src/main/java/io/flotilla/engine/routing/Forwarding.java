@@ -12,6 +12,7 @@ import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.request.ChunkRequest;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.HostCallRequest;
@@ -35,6 +36,11 @@ final class Forwarding {
             if (proposal.payload().length > SessionEntry.HEADER_LENGTH + Limits.MAX_PAYLOAD_BYTES) {
                 return Handshake.CALLS | Handshake.LONG_SESSION_COMMANDS;
             }
+        }
+        if (request instanceof GroupCallRequest<?> call
+                && call.call() instanceof GroupCall.UseFeature use
+                && use.feature() == GroupFeatures.COMPRESSION) {
+            return Handshake.CALLS | GroupFeatures.COMPRESSION;
         }
         return request instanceof RoutedRequest ? Handshake.CALLS : 0;
     }

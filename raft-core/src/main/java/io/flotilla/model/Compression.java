@@ -1,0 +1,9 @@
+package io.flotilla.model;
+
+/** How a group compresses its log entries. */
+public enum Compression {
+    /** No compression; the default. */
+    NONE,
+    /** The LZ4 block format. */
+    LZ4
+}

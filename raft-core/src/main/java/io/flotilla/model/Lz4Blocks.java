@@ -1,0 +1,70 @@
+package io.flotilla.model;
+
+import static io.flotilla.model.EntryBlock.HEADER_LENGTH;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import net.jpountz.lz4.LZ4Exception;
+import net.jpountz.lz4.LZ4Factory;
+
+/** Compresses and decompresses entry blocks. The header is followed by the entry kind (u8) and one LZ4 block. */
+final class Lz4Blocks {
+    static final byte CODEC = 1;
+    static final int DATA_OFFSET = HEADER_LENGTH + 1;
+    /** The uncompressed block must fit in a frame, because a slice of it may be sent uncompressed. */
+    static final int MAX_ENTRIES_BYTES = (1 << 20) - 2048;
+
+    private static final int MIN_ENTRIES_BYTES = 256;
+    private static final LZ4Factory LZ4 = LZ4Factory.safeInstance();
+
+    private Lz4Blocks() {}
+
+    static EntryBlock compress(EntryBlock block, long groupUid) {
+        int size = block.length() - HEADER_LENGTH;
+        if (size < MIN_ENTRIES_BYTES || size > MAX_ENTRIES_BYTES) {
+            return block;
+        }
+        byte[] bytes = new byte[DATA_OFFSET + LZ4.fastCompressor().maxCompressedLength(size)];
+        int stored =
+                LZ4.fastCompressor().compress(block.bytes(), block.offset() + HEADER_LENGTH, size, bytes, DATA_OFFSET);
+        if (stored > size - size / 8) {
+            return block;
+        }
+        bytes[HEADER_LENGTH] = block.kind();
+        return withHeader(block, Arrays.copyOf(bytes, DATA_OFFSET + stored), CODEC, groupUid);
+    }
+
+    static EntryBlock decompress(EntryBlock block) {
+        byte[] bytes = new byte[block.uncompressedLength()];
+        try {
+            int size = LZ4.safeDecompressor()
+                    .decompress(
+                            block.bytes(),
+                            block.offset() + DATA_OFFSET,
+                            block.length() - DATA_OFFSET,
+                            bytes,
+                            HEADER_LENGTH);
+            if (HEADER_LENGTH + size != bytes.length) {
+                throw new CorruptBlockException(
+                        block + " must decompress to " + bytes.length + " bytes, found " + (HEADER_LENGTH + size));
+            }
+        } catch (LZ4Exception | IndexOutOfBoundsException e) {
+            throw new CorruptBlockException(block + " cannot be decompressed: " + e.getMessage());
+        }
+        EntryBlock plain = withHeader(block, bytes, (byte) 0, 0);
+        BlockCheck.validateStructure(bytes, 0, bytes.length);
+        if (plain.kind() != block.kind()) {
+            throw new CorruptBlockException(block + " must have kind " + block.kind() + ", found " + plain.kind());
+        }
+        return plain;
+    }
+
+    private static EntryBlock withHeader(EntryBlock source, byte[] bytes, byte codec, long groupUid) {
+        System.arraycopy(source.bytes(), source.offset(), bytes, 0, HEADER_LENGTH);
+        ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        header.put(EntryBlock.CODEC_OFFSET, codec).putInt(EntryBlock.LENGTH_OFFSET, bytes.length);
+        header.putInt(EntryBlock.CRC_OFFSET, codec == 0 ? 0 : EntryBlock.checksum(bytes, 0, bytes.length, groupUid));
+        return new EntryBlock(bytes, 0, bytes.length, source.entryCount(), source.firstIndex(), source.term());
+    }
+}
