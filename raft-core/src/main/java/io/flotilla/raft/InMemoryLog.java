@@ -206,10 +206,10 @@ final class InMemoryLog {
         if (first.firstIndex() != low) {
             first = first.slice(low, first.lastIndex() + 1, groupUid);
         }
-        long bytes = first.length();
+        long bytes = first.uncompressedLength();
         int stop = position + 1;
-        while (stop < end && bytes + blocks[stop].length() <= maxBytes) {
-            bytes += blocks[stop++].length();
+        while (stop < end && bytes + blocks[stop].uncompressedLength() <= maxBytes) {
+            bytes += blocks[stop++].uncompressedLength();
         }
         if (stop == position + 1) {
             return List.of(first);

@@ -431,7 +431,8 @@ final class Replication {
             if (block == null) {
                 continue;
             }
-            if (!blocks.isEmpty() && bytes + block.length() > raft.config().maxMessageBytes()) {
+            if (!blocks.isEmpty()
+                    && bytes + block.uncompressedLength() > raft.config().maxMessageBytes()) {
                 replicate(progress, blocks, bytes);
                 blocks = new ArrayList<>();
                 bytes = 0;
@@ -441,7 +442,7 @@ final class Replication {
                 }
             }
             blocks.add(block);
-            bytes += block.length();
+            bytes += block.uncompressedLength();
         }
         if (!blocks.isEmpty()) {
             replicate(progress, blocks, bytes);
@@ -592,7 +593,7 @@ final class Replication {
             cutFrom = next;
             cutBytes = 0;
             for (int i = 0; i < cut.size(); i++) {
-                cutBytes += cut.get(i).length();
+                cutBytes += cut.get(i).uncompressedLength();
             }
         }
     }
