@@ -94,7 +94,8 @@ public final class Chain {
     }
 
     /** Replaces everything from the block's first index on. */
-    void append(EntryBlock block) {
+    void append(EntryBlock stored) {
+        EntryBlock block = stored.decompress();
         append(block, entry -> Content.of(block, entry));
     }
 
@@ -102,7 +103,7 @@ public final class Chain {
     void append(EntryBlock block, Function<EntryCursor, Content> contents) {
         ensure(block.lastIndex());
         members.removeIf(each -> each.index() >= block.firstIndex());
-        cursor.wrap(block);
+        cursor.wrap(block.decompress());
         while (cursor.next()) {
             int index = (int) cursor.index();
             if (cursor.kind() == EntryKind.MEMBERSHIP) {

@@ -16,6 +16,7 @@ enum Action {
     REMOVE_LEADER,
     TRANSFER,
     SET_LEASE,
+    SET_COMPRESSION,
     CHECK_CONSISTENCY,
     SNAPSHOT,
     DRAIN,

@@ -126,7 +126,7 @@ final class Clients {
 
     private byte[] command(long commandId) {
         cluster.proposedMs.put(commandId, cluster.nowMs());
-        return ByteBuffer.allocate((int) cluster.numbers.pick(8, 8, 100))
+        return ByteBuffer.allocate((int) cluster.numbers.pick(8, 8, 100, 300))
                 .putLong(commandId)
                 .array();
     }

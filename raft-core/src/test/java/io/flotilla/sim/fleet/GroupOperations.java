@@ -5,6 +5,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.InitialData;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.StoppedHost;
+import io.flotilla.model.Compression;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
@@ -258,6 +259,15 @@ final class GroupOperations {
                 "setLease of " + group + " to " + leaseMs + " ms",
                 cluster.numbers.pick(100, TIMEOUT_MS),
                 (node, timeout) -> node.groups().setLease(group.id, Duration.ofMillis(leaseMs), timeout));
+    }
+
+    void setCompression(GroupModel group) {
+        Compression compression = cluster.numbers.chance(80) ? Compression.LZ4 : Compression.NONE;
+        calls.operate(
+                anyHost(),
+                "setCompression of " + group + " to " + compression,
+                TIMEOUT_MS,
+                (node, timeout) -> node.groups().setCompression(group.id, compression, timeout));
     }
 
     void checkConsistency(GroupModel group) {

@@ -109,6 +109,9 @@ final class ObservedStore implements LogDb {
             copy.lastTerm = start.term();
         }
         for (EntryBlock block : write.blocks()) {
+            if (block.isCompressed()) {
+                cluster.reach("compressed block stored");
+            }
             copy.lastIndex = block.lastIndex();
             copy.lastTerm = block.term();
         }
