@@ -88,7 +88,7 @@ public interface Groups {
     CompletableFuture<@Nullable Void> setLease(long groupId, Duration lease, Duration timeout);
 
     /**
-     * Sets the compression of new log entries. The setting is replicated, and {@link Membership#features} shows it. Once
+     * Sets the compression of new log entries and snapshots. The setting is replicated, and {@link Membership#features} shows it. Once
      * it has been turned on, hosts of older releases cannot join. Thread safe; does not block.
      *
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release

@@ -1,6 +1,6 @@
 package io.flotilla.model;
 
-/** How a group compresses its log entries. */
+/** How a group compresses its log entries and snapshots. */
 public enum Compression {
     /** No compression; the default. */
     NONE,

@@ -25,6 +25,7 @@ public final class SnapshotReader {
     private final StoredFile file;
     private final SnapshotHeader header;
     private final long stateStart;
+    private final boolean compressed;
     private long position;
     private long checksum;
 
@@ -40,9 +41,10 @@ public final class SnapshotReader {
             throw new CorruptSnapshotException("the file is not a snapshot: wrong magic number");
         }
         int version = readInt();
-        if (version != SnapshotWriter.VERSION) {
+        compressed = version == SnapshotWriter.COMPRESSED_VERSION;
+        if (version != SnapshotWriter.VERSION && !compressed) {
             throw new CorruptSnapshotException(
-                    "version must be " + SnapshotWriter.VERSION + ", found " + version + "; a newer release wrote it");
+                    "version must be 1 or 2, found " + version + "; a newer release wrote it");
         }
         header = SnapshotHeader.decode(requireBlock("header"));
         stateStart = position;
@@ -79,12 +81,24 @@ public final class SnapshotReader {
                             + body + " with " + Integer.toHexString((int) crc.getValue()));
         }
         position = stateStart;
+        while (compressed && hasMoreBlocks()) {
+            readBlock(); // fails if the block cannot be decompressed
+        }
+        position = stateStart;
         checksum = crc.getValue();
     }
 
     /** As {@link SnapshotWriter#checksum}, once the file is verified. */
     public long checksum() {
         return checksum;
+    }
+
+    boolean isCompressed() {
+        return compressed;
+    }
+
+    boolean hasMoreBlocks() throws IOException {
+        return position < file.length() - FOOTER_LENGTH;
     }
 
     /** Reads raw bytes at {@code offset}, counted from the end of the header. Returns -1 at the footer. */
@@ -146,13 +160,13 @@ public final class SnapshotReader {
     }
 
     /** The next block; null at the end of its section. */
-    private byte @Nullable [] readBlock() throws IOException {
+    byte @Nullable [] readBlock() throws IOException {
         long start = position;
-        int length = readInt();
-        if (length == 0) {
+        int lengthField = readInt();
+        if (lengthField == 0) {
             return null;
         }
-        checkedLength(length);
+        int length = checkedLength(lengthField);
         int sum = readInt();
         byte[] block = readBytes(length);
         CRC32C crc = new CRC32C();
@@ -161,10 +175,11 @@ public final class SnapshotReader {
             throw new CorruptSnapshotException("the block at byte " + start + " has checksum "
                     + Integer.toHexString((int) crc.getValue()) + ", expected " + Integer.toHexString(sum));
         }
-        return block;
+        return lengthField < 0 ? SnapshotCompression.decompress(block) : block;
     }
 
-    private static int checkedLength(int length) throws CorruptSnapshotException {
+    private int checkedLength(int lengthField) throws CorruptSnapshotException {
+        int length = compressed && lengthField < 0 ? -lengthField : lengthField;
         if (length < 0 || length > SnapshotWriter.MAX_BLOCK_BYTES) {
             throw new CorruptSnapshotException(
                     "a block has at most " + SnapshotWriter.MAX_BLOCK_BYTES + " bytes, found " + length);

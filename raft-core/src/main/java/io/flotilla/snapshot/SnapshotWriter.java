@@ -1,5 +1,6 @@
 package io.flotilla.snapshot;
 
+import io.flotilla.model.Compression;
 import io.flotilla.statemachine.SnapshotFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,6 +34,9 @@ import java.util.zip.CRC32C;
 public final class SnapshotWriter extends OutputStream implements SnapshotFiles {
     static final byte[] MAGIC = {'F', 'L', 'O', 'T', 'S', 'N', 'A', 'P'};
     static final int VERSION = 1;
+    /** In this version, a negated length marks a compressed block; see {@link SnapshotCompression}. */
+    static final int COMPRESSED_VERSION = 2;
+
     static final int MAX_BLOCK_BYTES = 1 << 20;
     private static final int INITIAL_BLOCK_BYTES = 4096;
 
@@ -41,6 +45,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     private record AddedFile(InputStream content, byte[] metadata) {}
 
     private final OutputStream out;
+    private final boolean compresses;
     private final CRC32C whole = new CRC32C();
 
     private final SortedMap<Long, AddedFile> files = new TreeMap<>();
@@ -53,8 +58,9 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     /** Writes the header at once. The caller closes {@code out}. */
     public SnapshotWriter(OutputStream out, SnapshotHeader header) throws IOException {
         this.out = out;
+        this.compresses = header.membership().membership().features().compression() == Compression.LZ4;
         put(MAGIC, MAGIC.length);
-        putInt(VERSION);
+        putInt(compresses ? COMPRESSED_VERSION : VERSION);
         putBlock(header.encode());
     }
 
@@ -63,6 +69,18 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
      * length in bytes.
      */
     public long finishAs(SnapshotReader source) throws IOException {
+        if (source.isCompressed()) {
+            // The copy belongs to a new group, whose members may not support compression.
+            while (source.hasMoreBlocks()) {
+                byte[] plain = source.readBlock();
+                if (plain == null) {
+                    putInt(0);
+                } else {
+                    putBlock(plain);
+                }
+            }
+            return putFooter();
+        }
         block = new byte[MAX_BLOCK_BYTES];
         long copied = 0;
         for (int read = source.readBody(0, block); read > 0; ) {
@@ -170,19 +188,24 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
 
     private void flushBlock() throws IOException {
         if (filled > 0) {
-            putBlock(block, filled);
+            byte[] stored = compresses ? SnapshotCompression.compress(block, filled) : null;
+            if (stored != null && stored.length < filled - filled / 8) {
+                putBlock(stored, stored.length, true);
+            } else {
+                putBlock(block, filled, false);
+            }
             filled = 0;
         }
     }
 
     private void putBlock(byte[] bytes) throws IOException {
-        putBlock(bytes, bytes.length);
+        putBlock(bytes, bytes.length, false);
     }
 
-    private void putBlock(byte[] bytes, int count) throws IOException {
+    private void putBlock(byte[] bytes, int count, boolean compressed) throws IOException {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, count);
-        putInt(count);
+        putInt(compressed ? -count : count);
         putInt((int) crc.getValue());
         put(bytes, count);
     }

@@ -161,7 +161,7 @@ class ImportTest {
                 }
                 case FOREIGN -> Files.writeString(file, "a letter to a friend, and no snapshot");
                 case NEWER -> {
-                    bytes[8]++;
+                    bytes[8] = 3;
                     Files.write(file, bytes);
                 }
                 case OTHER_GROUP -> {}

@@ -23,12 +23,19 @@ class BlockFuzzTest {
         }
         try {
             AllocationMeter.bounded(bytes.length, 1, () -> walk(EntryBlock.parse(bytes, 0, bytes.length, UID)));
+            AllocationMeter.bounded(
+                    Lz4Blocks.MAX_ENTRIES_BYTES,
+                    1,
+                    () -> walk(EntryBlock.parse(bytes, 0, bytes.length, UID).decompress()));
         } catch (CorruptBlockException e) {
             assertThat(e.getMessage()).isNotEmpty();
         }
     }
 
     private static void walk(EntryBlock block) {
+        if (block.isCompressed()) {
+            return; // decompression has its own allocation limit
+        }
         EntryCursor cursor = new EntryCursor();
         cursor.wrap(block);
         long index = block.firstIndex();
