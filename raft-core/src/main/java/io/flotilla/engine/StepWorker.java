@@ -197,6 +197,7 @@ public final class StepWorker implements EngineAgent {
     private int flush() {
         parts.outbound.flush();
         parts.counters.setMessages(parts.outbound.messageCount());
+        parts.counters.setSentBytes(parts.outbound.sentBytes());
         if (!parts.outbound.hostsWithDrops().isEmpty()
                 || !parts.outbound.unsentRequestIds().isEmpty()) {
             parts.outbound.hostsWithDrops().forEach(groups.leaders()::onUnreachable);

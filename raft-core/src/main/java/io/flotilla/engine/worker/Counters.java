@@ -16,6 +16,7 @@ public final class Counters implements RaftObserver {
     private final AtomicLong snapshots = new AtomicLong();
     private final AtomicLong steps = new AtomicLong();
     private final AtomicLong messages = new AtomicLong();
+    private final AtomicLong sentBytes = new AtomicLong();
     private volatile int suspended;
     private final Gauges load = new Gauges();
 
@@ -72,6 +73,10 @@ public final class Counters implements RaftObserver {
         messages.lazySet(count);
     }
 
+    public void setSentBytes(long bytes) {
+        sentBytes.lazySet(bytes);
+    }
+
     public void onWriteBatch() {
         increment(writeBatches);
     }
@@ -115,6 +120,7 @@ public final class Counters implements RaftObserver {
         totals.merge("write_batches", writeBatches(), Long::sum);
         totals.merge("protocol_steps", steps.get(), Long::sum);
         totals.merge("messages_sent", messages.get(), Long::sum);
+        totals.merge("sent_bytes", sentBytes.get(), Long::sum);
         totals.merge("snapshots", snapshots(), Long::sum);
         totals.merge("replicas_asleep", (long) suspended, Long::sum);
     }

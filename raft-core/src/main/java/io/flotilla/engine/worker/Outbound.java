@@ -52,6 +52,7 @@ public final class Outbound {
     private final LongArrayList unsent = new LongArrayList();
 
     private long messages;
+    private long sentBytes;
     private boolean flushWanted;
 
     /**
@@ -164,7 +165,9 @@ public final class Outbound {
             return true;
         }
         writer.finish(parts);
+        int length = parts.totalLength();
         boolean sent = transport.send(lane.hostId, parts);
+        sentBytes += sent ? length : 0;
         writer.begin(writer.type());
         if (sent) {
             flushWanted = true;
@@ -173,6 +176,11 @@ public final class Outbound {
         }
         lane.isDropping = !sent;
         return sent;
+    }
+
+    /** The total length of the frames that the transport has accepted. */
+    public long sentBytes() {
+        return sentBytes;
     }
 
     /** The number of messages that were passed to {@code send}. */

@@ -127,6 +127,8 @@ public final class Benchmark {
                 .put("workload", options.workload.label())
                 .put("groups", options.groups)
                 .put("payload", options.payloadBytes)
+                .put("content", options.content.name())
+                .put("compression", options.compression.name())
                 .put("window", options.window)
                 .put("warmup_s", options.warmupSeconds)
                 .put("step_workers", options.stepWorkers)

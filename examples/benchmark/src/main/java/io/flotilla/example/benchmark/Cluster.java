@@ -7,6 +7,7 @@ import io.flotilla.client.Session;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.model.Compression;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,12 +99,17 @@ final class Cluster implements Target, AutoCloseable {
         started.forEach(CompletableFuture::join);
     }
 
-    /** Opens sessions on the leaders' hosts, or sets leases, if requested. Call once leaders are spread. Blocks. */
+    /** Opens sessions on the leaders' hosts, or sets leases or compression, if requested. Call once leaders are spread. Blocks. */
     void enableFeatures(Options options) {
         for (int group = 0; group < options.groups; group++) {
             NodeHost host = hosts.get(Math.max(0, leader(group)));
             if (options.sessions) {
                 sessions.add(host.openSession(groupId(group), TIMEOUT).join());
+            }
+            if (options.compression != Compression.NONE) {
+                host.groups()
+                        .setCompression(groupId(group), options.compression, TIMEOUT)
+                        .join();
             }
             if (options.lease) {
                 host.groups().setLease(groupId(group), LEASE, TIMEOUT).join();

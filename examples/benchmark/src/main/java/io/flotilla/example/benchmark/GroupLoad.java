@@ -19,11 +19,17 @@ final class GroupLoad {
 
     private final int number;
     private final int payloadBytes;
+    private final Content content;
     private final AtomicLong sequence = new AtomicLong();
     private final Counts[] counts = new Counts[Target.REPLICAS];
     private volatile int leader;
 
     GroupLoad(int number, int payloadBytes, int leader) {
+        this(number, payloadBytes, Content.ZEROS, leader);
+    }
+
+    GroupLoad(int number, int payloadBytes, Content content, int leader) {
+        this.content = content;
         this.number = number;
         this.payloadBytes = payloadBytes;
         this.leader = leader;
@@ -54,8 +60,8 @@ final class GroupLoad {
 
     /** Returns a new payload that starts with a sequence number. */
     byte[] nextPayload() {
-        byte[] payload = new byte[payloadBytes];
         long value = sequence.getAndIncrement();
+        byte[] payload = content.create(payloadBytes, value);
         for (int i = 0; i < SEQUENCE_BYTES && i < payloadBytes; i++) {
             payload[i] = (byte) (value >>> (Byte.SIZE * i));
         }

@@ -39,11 +39,15 @@ final class Load implements AutoCloseable {
     private volatile @Nullable Throwable lastError;
 
     Load(Target target, int groupCount, int payloadBytes, boolean reading) {
+        this(target, groupCount, payloadBytes, Content.ZEROS, reading);
+    }
+
+    Load(Target target, int groupCount, int payloadBytes, Content content, boolean reading) {
         this.target = target;
         this.reading = reading;
         groups = new GroupLoad[groupCount];
         for (int g = 0; g < groupCount; g++) {
-            groups[g] = new GroupLoad(g, payloadBytes, target.leader(g));
+            groups[g] = new GroupLoad(g, payloadBytes, content, target.leader(g));
         }
     }
 

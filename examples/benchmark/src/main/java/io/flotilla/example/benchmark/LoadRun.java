@@ -42,7 +42,7 @@ final class LoadRun {
      */
     boolean run(JsonLine line) throws InterruptedException {
         boolean reading = options.workload == Workload.READ;
-        try (Load load = new Load(target, options.groups, options.payloadBytes, reading)) {
+        try (Load load = new Load(target, options.groups, options.payloadBytes, options.content, reading)) {
             long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
             long rampMs = warmupMs / 2;
             load.rampUp(options.window, rampMs);
@@ -110,6 +110,8 @@ final class LoadRun {
         ToLongFunction<String> growth = name -> after.getOrDefault(name, 0L) - before.getOrDefault(name, 0L);
         line.put("steps_per_op", (double) growth.applyAsLong("protocol_steps") / ops)
                 .put("messages_per_op", (double) growth.applyAsLong("messages_sent") / ops)
+                .put("log_bytes_per_op", (double) growth.applyAsLong("log_bytes") / ops)
+                .put("network_bytes_per_op", (double) growth.applyAsLong("sent_bytes") / ops)
                 .put("elections", growth.applyAsLong("campaigns"));
     }
 

@@ -5,6 +5,7 @@ import static io.flotilla.example.benchmark.Flags.requireWithin;
 import static picocli.CommandLine.Help.Visibility.ALWAYS;
 
 import io.flotilla.config.Limits;
+import io.flotilla.model.Compression;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,12 @@ final class Options {
 
     @Option(names = "--payload", description = "Bytes of a proposal.")
     int payloadBytes = 16;
+
+    @Option(names = "--content", description = "Content of a proposal: ZEROS, JSON or RANDOM.")
+    Content content = Content.ZEROS;
+
+    @Option(names = "--compression", description = "Compression of all groups: NONE or LZ4.")
+    Compression compression = Compression.NONE;
 
     @Option(names = "--window", description = "Requests outstanding per group.")
     int window = 256;
@@ -125,6 +132,7 @@ final class Options {
                 !sessions || window <= Limits.SESSION_WINDOW,
                 "--sessions=true needs a --window of at most " + Limits.SESSION_WINDOW + ", not " + window);
         require(rate == 0 || workload != Workload.IDLE, "--rate needs the write or read workload, not idle");
+        require(content == Content.ZEROS || rate == 0, "--content needs a closed loop; omit --rate");
         require(!zipf() || rate > 0, "--distribution=zipf needs an open loop; set --rate");
         require(!lease || workload == Workload.READ, "--lease=true needs the read workload, not " + workload.label());
     }
