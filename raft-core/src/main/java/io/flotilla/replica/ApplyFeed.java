@@ -240,7 +240,7 @@ final class ApplyFeed {
         while (count < blocks.size()
                 && taskBytes < MAX_TASK_BYTES
                 && blocks.get(count).firstIndex() < high) {
-            taskBytes += blocks.get(count++).length();
+            taskBytes += blocks.get(count++).uncompressedLength();
         }
         if (count < blocks.size()) {
             blocks.subList(count, blocks.size()).clear();
@@ -256,7 +256,7 @@ final class ApplyFeed {
             for (int i = 0; i < done.blocks.size(); i++) {
                 EntryBlock block = done.blocks.get(i);
                 if (block.lastIndex() <= applied) {
-                    appliedBytes += block.length();
+                    appliedBytes += block.uncompressedLength();
                     replica.snapshots().onBlockApplied(block);
                 }
             }

@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Records on the leader that a group uses a feature, provided that every member supports it. */
 final class FeatureChange {
+/** These bits are recorded only when a group uses them, so that hosts of release 0.3 can join other groups. */
+private static final long RECORDED_ON_USE = GroupFeatures.TIME | GroupFeatures.COMPRESSION | GroupFeatures.REGISTRY;
+
     private FeatureChange() {}
 
     /**
@@ -27,9 +31,16 @@ final class FeatureChange {
         GroupFeatures current = membership.features();
         int leaseMs = feature == GroupFeatures.LEASES ? request.use().leaseMs() : current.leaseMs();
         boolean destroy = feature == GroupFeatures.DESTROY;
+        Compression compression = current.compression();
+        if (feature == GroupFeatures.COMPRESSION) {
+            compression = request.use().leaseMs() == 0 ? Compression.NONE : Compression.LZ4;
+        }
         if (!destroy
+                && compression == current.compression()
                 && leaseMs == current.leaseMs()
-                && (current.supports(feature) || feature == GroupFeatures.LEASES)) {
+                && (current.supports(feature)
+                        || feature == GroupFeatures.LEASES
+                        || feature == GroupFeatures.COMPRESSION)) {
             services.runCallback(() -> request.answer(null));
             return true;
         }
@@ -46,8 +57,11 @@ final class FeatureChange {
             return true;
         }
         raft.step(
-                new LocalInput.SetFeatures(
-                        new GroupFeatures(commonFeatures(membership, services) | feature, leaseMs, destroy)),
+                new LocalInput.SetFeatures(new GroupFeatures(
+                        commonFeatures(membership, services) | feature,
+                        leaseMs,
+                        destroy,
+                        compression)),
                 nowNs);
         return false;
     }
@@ -65,14 +79,15 @@ final class FeatureChange {
     }
 
     /**
-     * The feature bits that every member supports. Group time is omitted until it is used, so that hosts of release 0.3
-     * can still join.
+     * The feature bits that every member supports, except unused ones of {@link #RECORDED_ON_USE}.
      */
     static long commonFeatures(Membership membership, ReplicaServices services) {
         return membership.features().supported()
                 | invitedHosts(membership).stream()
                         .mapToLong(services::featuresOf)
-                        .reduce(GroupFeatures.known() & ~GroupFeatures.TIME & ~GroupFeatures.REGISTRY, (a, b) -> a & b);
+                        .reduce(
+                                GroupFeatures.known() & ~RECORDED_ON_USE,
+                                (a, b) -> a & b);
     }
 
     /**
@@ -91,6 +106,8 @@ final class FeatureChange {
             return "sessions";
         } else if (feature == GroupFeatures.LEASES) {
             return "leases";
+        } else if (feature == GroupFeatures.COMPRESSION) {
+            return "compression";
         } else if (feature == GroupFeatures.TIME) {
             return "group time";
         } else if (feature == GroupFeatures.REGISTRY) {
