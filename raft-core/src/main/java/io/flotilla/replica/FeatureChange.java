@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Records on the leader that a group uses a feature, provided that every member supports it. */
 final class FeatureChange {
-/** These bits are recorded only when a group uses them, so that hosts of release 0.3 can join other groups. */
-private static final long RECORDED_ON_USE = GroupFeatures.TIME | GroupFeatures.COMPRESSION | GroupFeatures.REGISTRY;
+    /** These bits are recorded only when a group uses them, so that hosts of release 0.3 can join other groups. */
+    private static final long RECORDED_ON_USE = GroupFeatures.TIME | GroupFeatures.COMPRESSION | GroupFeatures.REGISTRY;
 
     private FeatureChange() {}
 
@@ -58,10 +58,7 @@ private static final long RECORDED_ON_USE = GroupFeatures.TIME | GroupFeatures.C
         }
         raft.step(
                 new LocalInput.SetFeatures(new GroupFeatures(
-                        commonFeatures(membership, services) | feature,
-                        leaseMs,
-                        destroy,
-                        compression)),
+                        commonFeatures(membership, services) | feature, leaseMs, destroy, compression)),
                 nowNs);
         return false;
     }
@@ -85,9 +82,7 @@ private static final long RECORDED_ON_USE = GroupFeatures.TIME | GroupFeatures.C
         return membership.features().supported()
                 | invitedHosts(membership).stream()
                         .mapToLong(services::featuresOf)
-                        .reduce(
-                                GroupFeatures.known() & ~RECORDED_ON_USE,
-                                (a, b) -> a & b);
+                        .reduce(GroupFeatures.known() & ~RECORDED_ON_USE, (a, b) -> a & b);
     }
 
     /**

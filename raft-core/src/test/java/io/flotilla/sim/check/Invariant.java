@@ -69,6 +69,7 @@ public enum Invariant {
 
     // a fleet of hosts
     ELECTABLE("after any membership change, a full voter with a restored state machine can win an election"),
+    CREATED_ONCE("a group id is bootstrapped at most once, and the registry agrees with the replicas"),
     DELETED_SAFELY("a replica is deleted, and a host is dropped, only when the group no longer needs it"),
     CONVERGES("after faults end, replicas and placement converge without any request"),
     FAULT_CONTAINED("one faulty host or stuck move does not stop groups that have a healthy quorum"),

@@ -34,6 +34,9 @@ final class Cluster {
     private static final Logger LOG = LoggerFactory.getLogger(Cluster.class);
 
     final FleetSettings settings;
+    /** Whether placement has the group registry. The initial groups predate it. */
+    final boolean hasRegistry;
+
     final Stage stage;
     final World world;
     final SeededNumbers numbers;
@@ -57,6 +60,7 @@ final class Cluster {
     Cluster(long seed) {
         numbers = new SeededNumbers(seed ^ 0xF1EE_7000L);
         settings = FleetSettings.draw(numbers);
+        hasRegistry = settings.placement() && numbers.chance(40);
         stage = new Stage(settings.shape(), seed, settings.engine(), settings.limits());
         world = stage.world();
         for (int number = 1; number <= settings.shape().get(Setting.HOSTS); number++) {
@@ -88,7 +92,7 @@ final class Cluster {
     }
 
     boolean isManaged(GroupModel group) {
-        return settings.placement() && (group.id <= MANAGED_GROUPS || group.isMetadata());
+        return settings.placement() && (hasRegistry || group.id <= MANAGED_GROUPS || group.isMetadata());
     }
 
     /** The state of the replica that leads in the highest term; null if none leads. */

@@ -2,7 +2,10 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.placement.Placement;
+import io.flotilla.sim.check.Invariant;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +28,13 @@ final class Creation {
     /** By initial member: the hosts that it was connected to when it created its replica. */
     private final Map<String, Set<String>> connected = new TreeMap<>();
 
+    /** Whether the registry chooses the members. They are then unknown until a host stores a replica. */
+    boolean byRegistry;
+    /** Whether a call of {@code create} has succeeded. */
+    boolean acknowledged;
+    /** The uid of the first stored replica; 0 before there is one. */
+    private long groupUid;
+
     private final Cluster cluster;
     private final GroupModel group;
 
@@ -37,6 +47,58 @@ final class Creation {
         }
     }
 
+    /** Leaves the creation to concurrent callers of {@code create}. No new call is made once a host has stored a replica. */
+    void useCreateCalls(Calls calls) {
+        byRegistry = cluster.hasRegistry;
+        members.clear();
+        if (!byRegistry) {
+            dueAtMs.keySet().forEach(hostId -> members.put(members.size() + 1L, hostId));
+        }
+        dueAtMs.clear();
+        callUntilBegun(calls);
+    }
+
+    private void callUntilBegun(Calls calls) {
+        if (groupUid != 0
+                || (byRegistry
+                        && !cluster.group(Placement.METADATA_GROUP).copies.isRecoverable())) {
+            return;
+        }
+        for (FleetHost caller : cluster.sample(cluster.hosts, 2)) {
+            calls.<@Nullable Void>operate(
+                    caller,
+                    (byRegistry ? "create " : "createOnHosts ") + group,
+                    cluster.numbers.pick(20, 2500),
+                    (node, timeout) -> byRegistry
+                            ? node.groups().create(group.id, timeout)
+                            : node.groups().create(group.id, members.values(), timeout),
+                    done -> {
+                        acknowledged = true;
+                        cluster.require(
+                                group.copies.committed() != null,
+                                Invariant.CREATED_ONCE,
+                                () -> group + " is acknowledged before a quorum has stored it");
+                    });
+        }
+        cluster.after(3000, () -> callUntilBegun(calls));
+    }
+
+    void onStored(StoredRecord.GroupRecord replica) {
+        cluster.require(
+                groupUid == 0 || groupUid == replica.groupUid(),
+                Invariant.CREATED_ONCE,
+                () -> group + " was created on " + members + ", and again as " + replica);
+        groupUid = replica.groupUid();
+        if (members.isEmpty()) {
+            members.putAll(replica.initialMembership().voters());
+        }
+    }
+
+    /** Whether the host is an initial member, or may have been chosen as one. */
+    boolean mayInclude(FleetHost host) {
+        return members.isEmpty() || members.containsValue(host.id);
+    }
+
     boolean isDue(FleetHost host) {
         return cluster.nowMs() >= dueAtMs.getOrDefault(host.id, Long.MAX_VALUE)
                 && !group.copies.wasEverOn(host.id)
@@ -45,7 +107,8 @@ final class Creation {
 
     /** Whether every initial member has stored a replica, and none of them still waits for its first leader. */
     boolean isComplete() {
-        return members.values().stream().allMatch(group.copies::wasEverOn)
+        return !members.isEmpty()
+                && members.values().stream().allMatch(group.copies::wasEverOn)
                 && members.keySet().stream().noneMatch(group.copies::awaitsFirstLeader);
     }
 
@@ -57,7 +120,8 @@ final class Creation {
     /** A wiped host counts as an initial member only if the others knew its new store when they created their replicas,
      * and still have those. */
     boolean mayReject(FleetHost host, long replicaId) {
-        return host.wasWiped
+        return !byRegistry
+                && host.wasWiped
                 && host.id.equals(members.get(replicaId))
                 && members.values().stream()
                         .anyMatch(other -> !other.equals(host.id)

@@ -45,7 +45,7 @@ final class Faults {
                 .filter(group -> !group.destroyed)
                 .allMatch(group -> group.creation.isComplete()
                         ? group.copies.canLose(host.id)
-                        : !group.creation.members.containsValue(host.id) && !group.copies.wasEverOn(host.id));
+                        : !group.creation.mayInclude(host) && !group.copies.wasEverOn(host.id));
         if (dispensable && host.isUp() && cluster.hosts.stream().anyMatch(other -> other != host && !other.wasWiped)) {
             host.crash();
             host.wipe();

@@ -34,6 +34,8 @@ class FleetSimulationTest {
                 "call during close",
                 "checkConsistency succeeded",
                 "configure succeeded",
+                "create succeeded",
+                "createOnHosts succeeded",
                 "deleteReplica succeeded",
                 "destroy succeeded",
                 "disk filled",

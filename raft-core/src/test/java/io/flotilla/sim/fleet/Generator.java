@@ -35,6 +35,7 @@ final class Generator {
             }
         }
         mix.add(Action.SNAPSHOT);
+        mix.addAll(Collections.nCopies(cluster.hasRegistry ? 1 + mix.size() / 12 : 0, Action.CREATE));
     }
 
     /** Blocks until the time has passed and no call blocks any more. */

@@ -61,9 +61,14 @@ final class GroupOperations {
         return GroupModel.add(cluster, managed ? ++lastManagedId : ++lastOtherId, hosts, kind, initial);
     }
 
-    /** Creates a group whose initial members start at different times. One of them may be left to its resolver. */
+    /** Creates a group whose initial members start at different times. One of them may be left to its resolver, or all to {@code create}. */
     GroupModel createSlowly() {
         GroupModel group = create();
+        if (cluster.hasRegistry
+                || (cluster.hosts.stream().noneMatch(host -> host.wasWiped) && cluster.numbers.chance(30))) {
+            group.creation.useCreateCalls(calls);
+            return group;
+        }
         Map<String, Long> due = group.creation.dueAtMs;
         due.replaceAll((host, ms) -> cluster.nowMs() + cluster.numbers.pick(0, 0, 3000));
         String skipped = cluster.pick(List.copyOf(due.keySet()));
@@ -80,7 +85,7 @@ final class GroupOperations {
     @Nullable
     GroupModel exportAndImport(GroupModel source) {
         FleetHost host = cluster.leaderOrAny(source);
-        if (!host.isUp()) {
+        if (!host.isUp() || cluster.hasRegistry) {
             return null;
         }
         ChainState atLeast = source.history.latest();
@@ -111,7 +116,9 @@ final class GroupOperations {
     @Nullable
     GroupModel restore(GroupModel source) {
         ChainState state = source.history.latest();
-        if (state.index() == 0 || cluster.hosts.stream().anyMatch(host -> !host.isUp() && host.node() != null)) {
+        if (cluster.hasRegistry
+                || state.index() == 0
+                || cluster.hosts.stream().anyMatch(host -> !host.isUp() && host.node() != null)) {
             return null;
         }
         GroupModel group = add(source.kind, state);

@@ -70,7 +70,12 @@ final class ObservedStore implements LogDb {
         if (copy.lost || committed == null) {
             return;
         }
-        if (committed.membership().features().destroyed()) {
+        // The registry destroys an unfinished creation without the group's own log.
+        boolean aborted = group.destroyRequested
+                && group.creation.byRegistry
+                && !group.creation.acknowledged
+                && committed.membership().members().containsKey(key.replicaId());
+        if (committed.membership().features().destroyed() || aborted) {
             group.destroyed = true;
             return;
         }
@@ -89,6 +94,7 @@ final class ObservedStore implements LogDb {
             Copies copies = cluster.group(created.groupId()).copies;
             Copies.Copy copy = new Copies.Copy(
                     host.id, created.replicaId(), created.initialMembership().isWitness(created.replicaId()));
+            cluster.group(created.groupId()).creation.onStored(created);
             copies.add(copy);
             if (created.initialMembership().voters().containsKey(created.replicaId())) {
                 copies.onMemberships(copy, List.of(new MembershipEntry(1, 1, created.initialMembership())));

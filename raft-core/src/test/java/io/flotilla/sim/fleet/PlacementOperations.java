@@ -54,7 +54,8 @@ final class PlacementOperations {
                 voters.get(0),
                 "configure " + first,
                 30_000,
-                (node, timeout) -> node.placement().update(first, timeout));
+                (node, timeout) ->
+                        node.placement().update(cluster.hasRegistry ? first.withRegistry() : first, timeout));
         cluster.require(
                 cluster.stage.runUntil(() -> voters.get(0).cachedConfig() != null, 30_000),
                 Invariant.LIVENESS,

@@ -2,10 +2,12 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
+import io.flotilla.GroupState;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.sim.check.Invariant;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -51,7 +53,31 @@ final class Recovery {
                 cluster.hosts.forEach(host -> requireServed(group, host));
             }
         }
+        if (cluster.hasRegistry && convergence.isRecoverable()) {
+            requireRegistryListsLiveGroups();
+        }
         return convergence.isRecoverable();
+    }
+
+    private void requireRegistryListsLiveGroups() {
+        Map<Long, GroupState> expected = new TreeMap<>();
+        cluster.groups.values().stream()
+                .filter(group -> !group.isMetadata() && !group.destroyed)
+                .forEach(group -> expected.put(group.id, GroupState.ACTIVE));
+        long deadlineMs = cluster.nowMs() + SERVE_MS;
+        while (true) {
+            var listed = cluster.pick(cluster.hosts).runningNode().groups().list(Duration.ofMillis(SERVE_MS));
+            cluster.stage.runUntil(listed::isDone, 2 * SERVE_MS);
+            Map<Long, GroupState> found = listed.getNow(new TreeMap<>());
+            if (expected.equals(found)) {
+                return;
+            }
+            cluster.require(
+                    cluster.nowMs() < deadlineMs,
+                    Invariant.CREATED_ONCE,
+                    () -> "the registry lists " + found + ", not " + expected);
+            cluster.stage.runFor(POLL_MS);
+        }
     }
 
     private void awaitConvergence() {
