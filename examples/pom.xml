@@ -18,6 +18,7 @@
   <modules>
     <module>hello</module>
     <module>ledger</module>
+    <module>jobs</module>
     <module>kv/client</module>
     <module>kv</module>
     <module>demo</module>

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A {@link LedgerServer} in a child process. Thread safe. */
-final class HostProcess {
+/** A host that runs a {@link LineServer} in a child process. Thread safe. */
+public final class HostProcess {
     private static final long TIMEOUT_SECONDS = 60;
 
     private final String hostId;
@@ -30,7 +30,7 @@ final class HostProcess {
     private volatile boolean exited;
 
     /** Starts the process with this JVM's class path and access flags. */
-    HostProcess(String hostId, Path directory) throws IOException {
+    HostProcess(Class<?> mainClass, String hostId, Path directory) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
@@ -38,7 +38,7 @@ final class HostProcess {
                 .forEach(command::add);
         // Five short-lived JVMs share one machine.
         command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), LedgerServer.class.getName()));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass.getName()));
         command.addAll(List.of(hostId, directory.resolve(hostId).toString()));
         this.hostId = hostId;
         this.process = new ProcessBuilder(command)
@@ -54,7 +54,7 @@ final class HostProcess {
      *
      * @throws CompletionException if the request fails or times out, or the process exits
      */
-    String call(Object... words) {
+    public String call(Object... words) {
         String id = Long.toString(lastId.incrementAndGet());
         var answer = new CompletableFuture<String>();
         pending.put(id, answer);
@@ -73,12 +73,12 @@ final class HostProcess {
     }
 
     /** Sends SIGKILL and waits for the exit. */
-    void kill() {
+    public void kill() {
         process.destroyForcibly().onExit().join();
     }
 
     /** Lets the host shut down cleanly, and waits for the exit. */
-    void stop() throws InterruptedException {
+    public void stop() throws InterruptedException {
         requests.close();
         if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
             kill();

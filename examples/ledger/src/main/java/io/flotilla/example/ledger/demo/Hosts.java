@@ -17,25 +17,27 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** The running host processes. One thread starts and stops them; any thread may call them. */
-final class Hosts implements AutoCloseable {
-    static final List<String> IDS = List.of("h1", "h2", "h3", "h4", "h5");
-    static final Duration TIMEOUT = Duration.ofSeconds(90);
+public final class Hosts implements AutoCloseable {
+    public static final List<String> IDS = List.of("h1", "h2", "h3", "h4", "h5");
+    public static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final long RETRY_PAUSE_NS = 50_000_000;
 
+    private final Class<?> mainClass;
     private final Path directory;
     private final List<HostProcess> started = new ArrayList<>();
     private final Map<String, String> addresses = new TreeMap<>();
     private final Map<String, HostProcess> serving = new ConcurrentSkipListMap<>();
 
-    Hosts(Path directory) throws IOException {
+    public Hosts(Class<?> mainClass, Path directory) throws IOException {
+        this.mainClass = mainClass;
         this.directory = Files.createDirectories(directory);
     }
 
     /** Starts or restarts hosts, and gives all hosts the new addresses. */
-    void start(List<String> ids) throws IOException {
+    public void start(List<String> ids) throws IOException {
         Map<String, HostProcess> all = new TreeMap<>(serving);
         for (String id : ids) {
-            var process = new HostProcess(id, directory);
+            var process = new HostProcess(mainClass, id, directory);
             started.add(process);
             all.put(id, process);
         }
@@ -47,26 +49,26 @@ final class Hosts implements AutoCloseable {
         serving.putAll(all);
     }
 
-    HostProcess get(String id) {
+    public HostProcess get(String id) {
         return Objects.requireNonNull(serving.get(id), id);
     }
 
     /** Sends no more requests to a host, and returns its process. */
-    HostProcess remove(String id) {
+    public HostProcess remove(String id) {
         return Objects.requireNonNull(serving.remove(id), id);
     }
 
-    List<String> ids() {
+    public List<String> ids() {
         return List.copyOf(serving.keySet());
     }
 
-    HostProcess any() {
+    public HostProcess any() {
         List<HostProcess> all = List.copyOf(serving.values());
         return all.get(ThreadLocalRandom.current().nextInt(all.size()));
     }
 
     /** Repeats an idempotent call until it succeeds. Throws its last failure after {@link #TIMEOUT}. */
-    static <T> T retry(Supplier<T> call) {
+    public static <T> T retry(Supplier<T> call) {
         long startNs = System.nanoTime();
         while (true) {
             try {

@@ -44,7 +44,7 @@ public final class LedgerDemo implements AutoCloseable {
     private long nextBook = 1;
 
     private LedgerDemo(Path directory) throws IOException {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(LedgerServer.class, directory);
         clients = new Clients(hosts, audit);
     }
 

@@ -1,7 +1,5 @@
 package io.flotilla.example.ledger.demo;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.flotilla.NodeHost;
 import io.flotilla.RecordedReplica;
 import io.flotilla.ReplicaRole;
@@ -9,23 +7,15 @@ import io.flotilla.client.SessionCommand;
 import io.flotilla.example.ledger.Ledger;
 import io.flotilla.example.ledger.Statement;
 import io.flotilla.example.ledger.Transfer;
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Serves a {@link Ledger} on standard input and output until the input ends, so that a host never outlives the demo.
- * A request is a line {@code ID VERB ARGUMENTS}. Its answer is {@code ID ok VALUES} or {@code ID error MESSAGE}.
- */
+/** Serves a {@link Ledger} through a {@link LineServer}. */
 public final class LedgerServer {
     /** No longer than an election, so that the demo's clients see timeouts and repeat tickets themselves. */
     private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(1);
@@ -40,37 +30,14 @@ public final class LedgerServer {
 
     /** The arguments are the host id and its data directory. */
     public static void main(String[] args) {
-        ExecutorService threads = Executors.newCachedThreadPool();
         try (var ledger = new Ledger(args[0], Path.of(args[1]))) {
-            var server = new LedgerServer(ledger);
-            new BufferedReader(new InputStreamReader(System.in, UTF_8))
-                    .lines()
-                    .forEach(line -> threads.execute(() -> System.out.println(server.answer(line))));
-        } finally {
-            threads.shutdown();
-        }
-    }
-
-    private String answer(String line) {
-        List<String> words = List.of(line.split(" ", -1));
-        try {
-            return words.get(0) + " ok " + execute(words.get(1), words.subList(2, words.size()));
-        } catch (RuntimeException e) {
-            Throwable cause = e instanceof CompletionException ? e.getCause() : e;
-            return words.get(0) + " error " + String.valueOf(cause).replace('\n', ' ');
+            new LineServer(ledger.host(), new LedgerServer(ledger)::execute).run();
         }
     }
 
     private @Nullable Object execute(String verb, List<String> args) {
         NodeHost host = ledger.host();
         return switch (verb) {
-            case "address" -> host.localAddress();
-            case "peers" -> {
-                host.setAddresses(args.stream()
-                        .map(peer -> peer.split("=", 2))
-                        .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1])));
-                yield "";
-            }
             case "create" ->
                 ledger.create(number(args, 0), args.subList(1, args.size())).join();
             case "move" ->
