@@ -37,6 +37,7 @@ final class Cluster implements Target, AutoCloseable {
     private final List<Session> sessions = new ArrayList<>();
 
     private boolean leaseReads;
+    private boolean placement;
 
     private Cluster(@Nullable ScrapedMetrics metrics) {
         this.metrics = metrics;
@@ -62,7 +63,13 @@ final class Cluster implements Target, AutoCloseable {
 
     /** Opens {@code count} hosts that know one another and have no groups yet. */
     static Cluster open(Path directory, int count, EngineConfig engine, Wiring wiring) {
+        return open(directory, count, engine, wiring, false);
+    }
+
+    /** With {@code placement}, the hosts also have a resolver for in-memory state machines. */
+    static Cluster open(Path directory, int count, EngineConfig engine, Wiring wiring, boolean placement) {
         Cluster cluster = new Cluster(null);
+        cluster.placement = placement;
         try {
             cluster.openHosts(directory, count, engine, wiring);
             return cluster;
@@ -213,6 +220,9 @@ final class Cluster implements Target, AutoCloseable {
     private void openHosts(Path directory, int count, EngineConfig engine, Wiring wiring) {
         for (int i = 0; i < count; i++) {
             NodeHostConfig.Builder config = config(i, directory, engine, wiring);
+            if (placement) {
+                config.placement(true).resolver(group -> inMemory());
+            }
             hosts.add(metrics == null ? NodeHost.open(config.build()) : metrics.open(hostId(i), config));
         }
         exchangeAddresses();
