@@ -9,6 +9,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -19,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  * Starts the initial members of new groups on this host, at the request of a {@link GroupCreator}. Thread safe.
  *
  * <p>A request holds a group id and a group uid. With an initial membership after them, it asks to start the replica.
- * Otherwise it only asks for the replica's {@link Status}. The answer is the ordinal of that status, in one byte.
+ * Otherwise it only asks for the replica's {@link Status}. The answer is the code of that status, in one byte.
  */
 public final class BootstrapService {
     public static final String NAME = "flotilla.groups.bootstrap";
 
-    /** What a host has of a group. The ordinals are sent to other hosts. */
+    /** What a host has of a group. */
     public enum Status {
         NONE,
         PRESENT,
@@ -34,6 +35,10 @@ public final class BootstrapService {
         /** The host has or had a different group with the same id. */
         CONFLICT
     }
+
+    /** The statuses in the order of their codes on the wire. */
+    static final List<Status> CODES =
+            List.of(Status.NONE, Status.PRESENT, Status.LOST, Status.DESTROYED, Status.CONFLICT);
 
     private final Engine engine;
     private final ReplicaCatalog catalog;
@@ -80,7 +85,7 @@ public final class BootstrapService {
     }
 
     private static byte[] encode(Status status) {
-        return new byte[] {(byte) status.ordinal()};
+        return new byte[] {(byte) CODES.indexOf(status)};
     }
 
     private Status status(long groupId, long groupUid) {

@@ -155,7 +155,7 @@ public record GroupCreator(
         List<CompletableFuture<Answer>> answers = hosts.stream()
                 .map(hostId -> hostCalls
                         .call(hostId, BootstrapService.NAME, request, deadline.step())
-                        .thenApply(bytes -> new Answer(hostId, Status.values()[bytes[0]], ""))
+                        .thenApply(bytes -> new Answer(hostId, BootstrapService.CODES.get(bytes[0]), ""))
                         .exceptionally(cause -> new Answer(
                                 hostId,
                                 null,
