@@ -5,6 +5,7 @@ import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
 import io.flotilla.Reads;
 import io.flotilla.codec.SessionEntry;
+import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryCursor;
 import io.flotilla.model.EntryKind;
@@ -84,25 +85,25 @@ public final class HostReads implements Reads {
         }
         ReplicaHandle handle = requests.requireFullReplica(groupId);
         long high = handle.machine().appliedIndex() + 1;
-        List<EntryBlock> blocks = List.of();
+        List<LogEntry> entries = List.of();
         if (fromIndex >= handle.firstIndex()) {
             if (fromIndex >= high) {
                 return List.of();
             }
             try {
-                blocks = store.read(handle.key(), fromIndex, high, maxBytes);
-            } catch (LogDbException e) {
+                entries = entries(store.read(handle.key(), fromIndex, high, maxBytes), fromIndex, high, maxBytes);
+            } catch (LogDbException | CorruptBlockException e) {
                 throw new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED, handle.key() + " cannot read its log: " + e.getMessage(), e);
             }
         }
-        if (blocks.isEmpty()) {
+        if (entries.isEmpty()) {
             throw new FlotillaException.LogCompacted(
                     groupId,
                     fromIndex,
                     Math.max(fromIndex + 1, requests.requireMember(groupId).firstIndex()));
         }
-        return entries(blocks, fromIndex, high, maxBytes);
+        return entries;
     }
 
     private static List<LogEntry> entries(List<EntryBlock> blocks, long low, long high, int maxBytes) {

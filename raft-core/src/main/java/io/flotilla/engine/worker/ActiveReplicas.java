@@ -5,6 +5,7 @@ import io.flotilla.Outcome;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
+import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
 import io.flotilla.raft.GaugeSink;
@@ -317,6 +318,7 @@ public final class ActiveReplicas {
         try {
             input.on(replica, argument, timers.protocolNowNs());
         } catch (ProtocolError
+                | CorruptBlockException
                 | IllegalStateException
                 | IllegalArgumentException
                 | NullPointerException
