@@ -20,7 +20,7 @@ final class ApplyFeed {
     /** The maximum number of entries in one task, which bounds how long it occupies an apply thread. */
     private static final long MAX_ENTRIES = 16_384;
 
-    /** A task takes no further block once it has this many bytes. */
+    /** A task takes no further block once it has this many uncompressed bytes. */
     private static final long MAX_TASK_BYTES = 4 << 20;
 
     private static final int READ_BYTES = 1 << 20;
@@ -40,7 +40,7 @@ final class ApplyFeed {
     /** The total size in bytes of the blocks that were fully applied since the replica started. */
     private long appliedBytes;
 
-    /** The bytes of the blocks in the running task. */
+    /** The stored bytes of the blocks in the running task. */
     private long taskBytes;
 
     private boolean busy;
@@ -237,10 +237,12 @@ final class ApplyFeed {
      */
     private long limitBlocks(List<EntryBlock> blocks, long high) {
         int count = 0;
+        long uncompressedBytes = 0;
         while (count < blocks.size()
-                && taskBytes < MAX_TASK_BYTES
+                && uncompressedBytes < MAX_TASK_BYTES
                 && blocks.get(count).firstIndex() < high) {
-            taskBytes += blocks.get(count++).uncompressedLength();
+            taskBytes += blocks.get(count).length();
+            uncompressedBytes += blocks.get(count++).uncompressedLength();
         }
         if (count < blocks.size()) {
             blocks.subList(count, blocks.size()).clear();
