@@ -80,7 +80,8 @@ public final class GroupCallServer {
                             ? TransferRequest.optional(groupId, target, timeoutNs)
                             : new TransferRequest(groupId, target, timeoutNs, true));
         } else if (call instanceof GroupCall.UseFeature use) {
-            if (Long.bitCount(use.feature()) != 1 || use.leaseMs() < 0 || use.leaseMs() > GroupFeatures.MAX_LEASE_MS) {
+            int maxValue = use.feature() == GroupFeatures.COMPRESSION ? 1 : GroupFeatures.MAX_LEASE_MS;
+            if (Long.bitCount(use.feature()) != 1 || use.leaseMs() < 0 || use.leaseMs() > maxValue) {
                 throw new FlotillaException.InvalidRequest("malformed call: " + use + " is out of range");
             }
             return requests.submit(new FeatureRequest(groupId, use, timeoutNs));
