@@ -1,5 +1,6 @@
 package io.flotilla.sim.fleet;
 
+import io.flotilla.model.Compression;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import java.util.ArrayList;
@@ -52,6 +53,12 @@ final class Copies {
 
     private final List<Copy> all = new ArrayList<>();
     private @Nullable MembershipEntry committed;
+    private boolean usedCompression;
+
+    /** Whether any replica has stored a membership that turns compression on, committed or not. */
+    boolean hasUsedCompression() {
+        return usedCompression;
+    }
 
     void add(Copy copy) {
         all.add(copy);
@@ -119,6 +126,7 @@ final class Copies {
     void onMemberships(Copy copy, List<MembershipEntry> memberships) {
         copy.memberships = memberships;
         for (MembershipEntry entry : memberships) {
+            usedCompression |= entry.membership().features().compression() != Compression.NONE;
             if ((committed == null || entry.index() > committed.index())
                     && isQuorum(
                             entry.membership(),

@@ -33,6 +33,7 @@ class FleetSimulationTest {
         Set<String> missing = new TreeSet<>(List.of(
                 "call during close",
                 "checkConsistency succeeded",
+                "compressed block stored",
                 "configure succeeded",
                 "deleteReplica succeeded",
                 "destroy succeeded",
@@ -55,6 +56,7 @@ class FleetSimulationTest {
                 "restore failed",
                 "result unavailable",
                 "session evicted",
+                "setCompression succeeded",
                 "setLease succeeded",
                 "single fault STALLED_DISK",
                 "slow restore",

@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogStart;
 import io.flotilla.model.LogWrite;
@@ -110,12 +111,29 @@ final class ObservedStore implements LogDb {
         }
         for (EntryBlock block : write.blocks()) {
             if (block.isCompressed()) {
-                cluster.reach("compressed block stored");
+                checkCompressed(write, copy, block);
             }
             copy.lastIndex = block.lastIndex();
             copy.lastTerm = block.term();
         }
         copy.firstTerm = copy.firstTerm == 0 ? copy.lastTerm : copy.firstTerm;
+    }
+
+    private void checkCompressed(LogWrite write, Copies.Copy copy, EntryBlock block) {
+        cluster.reach("compressed block stored");
+        String event = host + " stores the compressed " + block + " of " + write.key();
+        cluster.require(!copy.witness, Invariant.COMPRESSION, () -> event + ", which is a witness");
+        cluster.require(
+                cluster.group(write.key().groupId()).copies.hasUsedCompression(),
+                Invariant.COMPRESSION,
+                () -> event + ", whose group has not opted in");
+        try {
+            EntryBlock plain = EntryBlock.parse(block.bytes(), block.offset(), block.length(), write.groupUid())
+                    .decompress();
+            cluster.require(block.length() < plain.length(), Invariant.COMPRESSION, () -> event + " and saves nothing");
+        } catch (CorruptBlockException e) {
+            throw cluster.world.violated(Invariant.COMPRESSION, event + ": " + e.getMessage());
+        }
     }
 
     private Copies.Copy copy(long groupId) {
