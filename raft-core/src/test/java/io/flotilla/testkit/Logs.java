@@ -78,7 +78,7 @@ public final class Logs {
         List<String> result = new ArrayList<>();
         EntryCursor cursor = new EntryCursor();
         for (EntryBlock block : blocks) {
-            cursor.wrap(block);
+            cursor.wrap(block.decompress());
             while (cursor.next()) {
                 if (cursor.index() >= low && cursor.index() < high) {
                     byte[] payload = new byte[cursor.payloadLength()];

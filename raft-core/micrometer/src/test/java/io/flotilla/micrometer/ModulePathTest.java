@@ -25,7 +25,7 @@ class ModulePathTest {
     private static final String FLAGS =
             "--add-modules ALL-MODULE-PATH --add-opens java.base/jdk.internal.misc=org.agrona";
     private static final String DEPENDENCIES =
-            "(agrona|asm|jffi|jnr|jspecify|lmdbjava|micrometer|native|netty(?!-pki)|slf4j)-.*";
+            "(agrona|asm|jffi|jnr|jspecify|lmdbjava|lz4|micrometer|native|netty(?!-pki)|slf4j)-.*";
     private static final String MAIN = """
             package app;
             import io.flotilla.transport.*;
