@@ -53,7 +53,7 @@ public final class JobsDemo {
         faultsEnded = true;
         clients.join();
         inParallel(LASTING_TENANTS, tenant -> consume(tenant, clients)).join();
-        long ready = awaitReadyHosts();
+        int ready = awaitReadyHosts();
         Audit.Counts counts = audit.counts();
         System.out.printf(
                 "{\"tenants\":%s,\"acked\":%s,\"lost\":%s,\"applied_twice\":%s,\"fired_early\":%s,\"redelivered\":%s,\"hosts_ready\":%s}%n",
@@ -93,7 +93,7 @@ public final class JobsDemo {
     }
 
     /** Waits until each host has reported once that it is ready. Returns the number of those hosts. */
-    private long awaitReadyHosts() throws InterruptedException {
+    private int awaitReadyHosts() throws InterruptedException {
         List<String> waiting = new ArrayList<>(Hosts.IDS);
         long startNs = System.nanoTime();
         while (!waiting.isEmpty() && System.nanoTime() - startNs < Hosts.TIMEOUT.toNanos()) {
