@@ -72,6 +72,24 @@ public final class RaftNode {
         return raft.log().memberships().isRemoved(replicaId, commitIndex());
     }
 
+    /**
+     * Whether the group may have given the sender's id to another host or store than this replica's log records. That
+     * happens if a later leader discards the uncommitted entry that added the id.
+     *
+     * <p>Such a sender may be treated as a non-member, as it would be if the entry had never arrived. Only a replica that
+     * adds up votes or acknowledgements needs to know a member's store: here the id has no vote, and this replica does
+     * not lead.
+     */
+    public boolean mayHaveReassignedId(Message message) {
+        long id = message.from();
+        return (leaderId() == 0 || leaderId() == id)
+                && message.term() > raft.log().lastTerm()
+                && id != raft.selfId()
+                && id > committedMembership().membership().highestReplicaId()
+                && membership().learners().containsKey(id)
+                && !membership().outgoing().contains(id);
+    }
+
     /** Whether {@link #update} would return any work. */
     public boolean hasUpdate() {
         return raft.hasWork() || (!taken && isFilled());

@@ -64,7 +64,7 @@ final class MemberHosts {
         return new MemberHosts(ids, hosts, stores, ids.length);
     }
 
-    /** Returns a copy with one more non-member. */
+    /** Returns a copy with one more non-member, which overrides a member with the same id. */
     MemberHosts withNonMember(long replicaId, String hostId) {
         int count = ids.length - members == MAX_NON_MEMBERS ? members : ids.length;
         long[] moreIds = Arrays.copyOf(ids, count + 1);
@@ -97,24 +97,38 @@ final class MemberHosts {
         return all;
     }
 
+    /** Returns a copy in which no non-member overrides a member; this object if there are no non-members. */
+    MemberHosts withoutOverrides() {
+        return ids.length == members
+                ? this
+                : new MemberHosts(Arrays.copyOf(ids, members), Arrays.copyOf(hosts, members), stores, members)
+                        .withNonMembersOf(this);
+    }
+
+    /** Whether the id is bound to a host by a message, and not by a membership. */
+    boolean isNonMember(long replicaId) {
+        return positionOf(replicaId) >= members;
+    }
+
+    /** The last position of an id, so that non-members take precedence; -1 for none. */
+    private int positionOf(long replicaId) {
+        int i = ids.length - 1;
+        while (i >= 0 && ids[i] != replicaId) {
+            i--;
+        }
+        return i;
+    }
+
     /** The host of a replica; empty if it is unknown. */
     String hostOf(long replicaId) {
-        for (int i = 0; i < ids.length; i++) {
-            if (ids[i] == replicaId) {
-                return hosts[i];
-            }
-        }
-        return "";
+        int i = positionOf(replicaId);
+        return i < 0 ? "" : hosts[i];
     }
 
     /** Whether {@code store} is the store incarnation of that replica; see {@link Replica#isFrom}. */
     boolean isStore(long replicaId, long store, boolean isFirst) {
-        for (int i = 0; i < members; i++) {
-            if (ids[i] == replicaId) {
-                return stores[i] == 0 ? isFirst : stores[i] == store;
-            }
-        }
-        return true;
+        int i = positionOf(replicaId);
+        return i < 0 || i >= members || (stores[i] == 0 ? isFirst : stores[i] == store);
     }
 
     /** The newest member on a host; 0 for none. */

@@ -156,7 +156,12 @@ public final class Replica extends Scheduled {
             hosts = hosts.withNonMemberMoved(message.from(), fromHost);
         }
         String host = hostOf(message.from(), fromHost);
-        return fromHost.equals(host) && hosts.isStore(message.from(), fromStore, isFirstStore);
+        boolean matches = fromHost.equals(host) && hosts.isStore(message.from(), fromStore, isFirstStore);
+        if (!matches && raft.mayHaveReassignedId(message) && !hosts.isNonMember(message.from())) {
+            hosts = hosts.withNonMember(message.from(), fromHost);
+            return true;
+        }
+        return matches;
     }
 
     /** The host of a replica. An unknown replica is bound to {@code fromHost}. */
@@ -398,6 +403,8 @@ public final class Replica extends Scheduled {
         RoleKind role = raft.role();
         if (lastRole == RoleKind.LEADER && role != RoleKind.LEADER) {
             requests().onLeadershipLost(transferred);
+        } else if (role == RoleKind.LEADER) {
+            hosts = hosts.withoutOverrides(); // a leader's own log decides the ids
         }
         lastRole = role;
         feed.onLeadership();
