@@ -207,4 +207,18 @@ class GroupRegistryTest {
         assertThat(state(1)).isEqualTo(GroupState.DESTROYED);
         assertThat(fleet.await(groups(1).list(TIMEOUT))).isEmpty();
     }
+
+    @Test
+    void hostWithoutTheConfigurationCannotDestroyTheMetadataGroup() {
+        enable(config(5));
+        fleet.crash(5);
+        fleet.stage.wipe("h5");
+        fleet.start(5);
+
+        fleet.assertFails(
+                groups(5).destroy(Placement.METADATA_GROUP, TIMEOUT),
+                FlotillaException.InvalidRequest.class,
+                Outcome.NOT_APPLIED);
+        assertThat(state(1)).isEqualTo(GroupState.ABSENT);
+    }
 }

@@ -108,10 +108,10 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
     /** If this host fails before it has recorded the destruction, {@link RegistryReconciler} finds the tombstones. */
     @Override
     public CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout) {
+        GroupCreator.requireApplicationGroup(groupId);
         if (!hasRegistry(placement.cached())) {
             return host.groups().commitDestruction(groupId, timeout);
         }
-        GroupCreator.requireApplicationGroup(groupId);
         Deadline deadline = new Deadline(host.requests(), timeout);
         CompletableFuture<RegistryRecord> result = retry(
                 deadline,
