@@ -61,7 +61,8 @@ public interface Groups {
      * the group registry. All of the hosts must be up and have a {@link ReplicaResolver}. Idempotent.
      *
      * <p><b>All callers of one id must name the same hosts</b>, in any order, even after the members have changed.
-     * Without the registry, concurrent calls with different hosts can create two groups with the same id.
+     * Without the registry, concurrent calls with different hosts can create two groups with the same id. So can a
+     * repeated call after all of these hosts were wiped, while the current members are unreachable.
      *
      * @param hostIds 1 to 63 different hosts
      * @return fails with {@link FlotillaException.InvalidRequest} if the group was created on other hosts or the registry

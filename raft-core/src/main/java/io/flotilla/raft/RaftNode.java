@@ -78,7 +78,7 @@ public final class RaftNode {
      *
      * <p>Such a sender may be treated as a non-member, as it would be if the entry had never arrived. Only a replica that
      * adds up votes or acknowledgements needs to know a member's store: here the id has no vote, and this replica does
-     * not lead.
+     * not lead. The discarded id never had a running replica, because only committed learners are invited.
      */
     public boolean mayHaveReassignedId(Message message) {
         long id = message.from();

@@ -221,4 +221,14 @@ class GroupRegistryTest {
                 Outcome.NOT_APPLIED);
         assertThat(state(1)).isEqualTo(GroupState.ABSENT);
     }
+
+    @Test
+    void stoppedGroupOnAHostOutsideTheConfigurationIsRecorded() {
+        fleet.await(groups(5).create(1, List.of("h5"), TIMEOUT));
+        fleet.await(groups(5).stopReplica(1));
+
+        enable(config(3));
+
+        assertThat(state(1)).isEqualTo(GroupState.ACTIVE);
+    }
 }

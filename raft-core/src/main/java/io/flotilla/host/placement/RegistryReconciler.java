@@ -68,7 +68,7 @@ final class RegistryReconciler {
      */
     List<String> reconcile(PlacementConfig config, RegistryState state, ClusterView view) {
         registerHosts(config, state, view);
-        List<String> unregistered = config.hosts().keySet().stream()
+        List<String> unregistered = requiredHosts(config, state, view).stream()
                 .filter(id -> !state.stores.containsKey(id))
                 .toList();
         if (!state.open && !unregistered.isEmpty()) {
@@ -92,10 +92,19 @@ final class RegistryReconciler {
                 .toList();
     }
 
+    /** The hosts that must be registered. Until the registry opens, they include reachable hosts outside the configuration. */
+    private static Set<String> requiredHosts(PlacementConfig config, RegistryState state, ClusterView view) {
+        Set<String> hosts = new TreeSet<>(config.hosts().keySet());
+        if (!state.open) {
+            hosts.addAll(hostsUp(view));
+        }
+        return hosts;
+    }
+
     /** Registers new and wiped hosts, and hosts that run a group without a record, for example after an offline import. */
     private void registerHosts(PlacementConfig config, RegistryState state, ClusterView view) {
         KnownStores stores = host.engine().incarnations().stores();
-        Set<String> due = new TreeSet<>(config.hosts().keySet());
+        Set<String> due = requiredHosts(config, state, view);
         due.removeIf(id -> Objects.equals(stores.of(id), state.stores.get(id)));
         Set<Long> unrecorded = new TreeSet<>();
         for (ClusterView.Group group : view.groups()) {
