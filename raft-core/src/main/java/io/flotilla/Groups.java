@@ -156,6 +156,17 @@ public interface Groups {
         throw new UnsupportedOperationException();
     }
 
+    /**
+     * Starts group time for a state machine that does not {@linkplain
+     * io.flotilla.statemachine.TimedStateMachine#startsTimeAutomatically start it automatically}. Every command that is
+     * proposed afterwards has a timestamp, and hosts of older releases cannot join. Idempotent; does not block.
+     *
+     * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
+     */
+    default CompletableFuture<@Nullable Void> enableTime(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
     /** As {@link #addMember}, for any role. A member cannot change between witness and full replica. */
     CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout);
 

@@ -35,4 +35,12 @@ public interface HostCalls {
      *     and with {@link FlotillaException.Unavailable} if it is not connected
      */
     CompletableFuture<byte[]> call(String hostId, String service, byte[] request, Duration timeout);
+
+    /**
+     * Whether a host lacked one of these {@link io.flotilla.model.GroupFeatures} bits when it last connected, even before this
+     * host restarted. Use it to hold a feature back during an upgrade. False for a host that has never connected.
+     */
+    default boolean lacksFeature(String hostId, long bits) {
+        throw new UnsupportedOperationException();
+    }
 }

@@ -56,6 +56,11 @@ public final class HostCallRouter implements HostCalls {
         return Futures.relay(result, new CallerFuture<>());
     }
 
+    @Override
+    public boolean lacksFeature(String hostId, long bits) {
+        return engine.incarnations().lacksFeature(hostId, bits);
+    }
+
     private @Nullable FlotillaException refusal(String hostId, String service, byte[] request) {
         if (!NAME.matcher(service).matches()) {
             return new FlotillaException.InvalidRequest("the service name \"" + service + "\" does not match " + NAME);

@@ -205,6 +205,11 @@ public final class HostGroups implements Groups {
     }
 
     @Override
+    public CompletableFuture<@Nullable Void> enableTime(long groupId, Duration timeout) {
+        return calls.useFeature(groupId, GroupFeatures.TIME, 0, timeout);
+    }
+
+    @Override
     public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout) {
         return inactiveMembers.setMember(groupId, hostId, Objects.requireNonNull(member, "member"), timeout);
     }

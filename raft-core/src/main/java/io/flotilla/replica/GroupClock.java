@@ -136,7 +136,7 @@ public final class GroupClock {
             return;
         }
         if (!isEnabled()) {
-            if (hasProposals || hasDeadline()) {
+            if ((hasProposals && state.startsAutomatically()) || hasDeadline()) {
                 tryEnable(protocolNowNs);
             }
         } else if (replica.appliedIndex() == raft.lastIndex()) {

@@ -112,7 +112,8 @@ public final class ReplicaMachine {
         this.maxSessions = maxSessions;
         this.machine = machine;
         this.kind = machine.kind();
-        this.timers = machine.timed() == null ? null : new TimerState();
+        TimedStateMachine timedMachine = machine.timed();
+        this.timers = timedMachine == null ? null : new TimerState(timedMachine);
         this.appliedIndex = appliedIndex;
         this.commandIndex = commandIndex;
     }

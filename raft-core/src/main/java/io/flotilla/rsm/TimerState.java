@@ -13,7 +13,16 @@ public final class TimerState {
     private long lastTimeMs;
     private long deadlineMs = TimedStateMachine.NO_DEADLINE;
 
-    TimerState() {}
+    private final boolean startsAutomatically;
+
+    TimerState(TimedStateMachine machine) {
+        startsAutomatically = machine.startsTimeAutomatically();
+    }
+
+    /** Whether the first command starts group time. */
+    public boolean startsAutomatically() {
+        return startsAutomatically;
+    }
 
     /** The group time of the last applied command or timer. */
     public long lastTimeMs() {

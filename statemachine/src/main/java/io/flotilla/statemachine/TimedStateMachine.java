@@ -42,4 +42,12 @@ public interface TimedStateMachine {
      * @param timer has an empty payload, and is valid only during the call
      */
     void onTimer(Command timer) throws Exception;
+
+    /**
+     * Whether the group's first command starts group time. If false, time stands still until {@code Groups.enableTime} is
+     * called or a deadline is set, and until then the group stays compatible with release 0.3. Called once per replica.
+     */
+    default boolean startsTimeAutomatically() {
+        return true;
+    }
 }

@@ -39,8 +39,8 @@ final class Forwarding {
         }
         if (request instanceof GroupCallRequest<?> call
                 && call.call() instanceof GroupCall.UseFeature use
-                && use.feature() == GroupFeatures.COMPRESSION) {
-            return Handshake.CALLS | GroupFeatures.COMPRESSION;
+                && (use.feature() == GroupFeatures.COMPRESSION || use.feature() == GroupFeatures.TIME)) {
+            return Handshake.CALLS | use.feature();
         }
         return request instanceof RoutedRequest ? Handshake.CALLS : 0;
     }

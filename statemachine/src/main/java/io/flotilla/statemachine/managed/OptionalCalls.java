@@ -90,4 +90,9 @@ final class OptionalCalls implements LeaderAware, TimedStateMachine {
             return 0;
         });
     }
+
+    @Override
+    public boolean startsTimeAutomatically() {
+        return ((TimedStateMachine) machine).startsTimeAutomatically();
+    }
 }
